@@ -207,6 +207,27 @@ TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
   EXPECT_THAT(apply(second), IsEmpty());
 }
 
+TEST(HeaderOptions, AnEntryWithATargetKeepsTheSettingsThatItDoesNotName) {
+  front::testing::MachineEngine engine;
+  const auto apply = [&engine](const std::string& keys) {
+    EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).failures, IsEmpty());
+    EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).changes, IsEmpty());
+    const engine::Reply reply =
+        Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
+    return Lines(std::get<core::Queue>(*reply).config.targets.http().headers);
+  };
+  apply(
+      "  sign: hooks\n  history: full\n  flow_control: {ordered: true}\n"
+      "  http_target: {header_overrides: [{header: {key: X-A, value: b}}]}");
+  EXPECT_THAT(apply("  http_target: {uri_override: {host: shop.example}}"),
+              ElementsAre("Sluice-Flow-Control: ordered", "Sluice-Queue: history=full",
+                          "Sluice-Sign: hooks"));
+  EXPECT_THAT(
+      apply("  sign: ''\n"
+            "  http_target: {header_overrides: [{header: {key: sluice-queue, value: jitter}}]}"),
+      ElementsAre("sluice-queue: jitter", "Sluice-Flow-Control: ordered"));
+}
+
 /// Applies an entry to an empty engine, and returns the retry settings and headers of its queue.
 std::vector<std::string> SettingsOfNewQueue(const std::string& keys) {
   front::testing::MachineEngine engine;

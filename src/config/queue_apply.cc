@@ -8,12 +8,15 @@
 #include <span>
 #include <utility>
 
+#include "base/http_headers.h"
+#include "base/sluice_headers.h"
 #include "base/value_text.h"
 #include "config/engine_call.h"
 #include "config/header_options.h"
 #include "config/queue_settings.h"
 #include "config/target_changes.h"
 #include "core/tasks/commands/target_config.h"
+#include "core/tasks/flows/queue_options.h"
 
 namespace sluice::config {
 namespace {
@@ -54,14 +57,31 @@ struct Work {
   bool is_failed = false;
 };
 
+/// Adds to the declared header overrides the current ones that are settings of the queue, such as
+/// its signing secret, unless the entry names them.
+std::vector<core::Header> WithUnnamedSettings(const std::vector<core::Header>& declared,
+                                              const std::vector<core::Header>& current) {
+  std::vector<core::Header> headers = declared;
+  for (const core::Header& each : current) {
+    const auto has_name = [&each](std::string_view name) { return IsSameHeader(each.name, name); };
+    if (std::ranges::any_of(kQueueSettingHeaders, has_name) &&
+        core::FindHeader(declared, each.name) == nullptr) {
+      headers.push_back(each);
+    }
+  }
+  return headers;
+}
+
 /// The declared settings, with the options as header overrides.
 core::QueuePatch DeclaredPatch(const QueueDeclaration& declaration,
                                const core::QueueTargets& current) {
   core::QueuePatch patch = declaration.settings;
-  if (declaration.options.empty()) return patch;
   core::TargetPatch targets = patch.targets == nullptr ? core::TargetPatch() : *patch.targets;
+  if (declaration.options.empty() && !targets.headers) return patch;
+  const std::vector<core::Header>& present = current.http().headers;
   targets.headers =
-      WithHeaderOptions(targets.headers.value_or(current.http().headers), declaration.options);
+      WithHeaderOptions(targets.headers ? WithUnnamedSettings(*targets.headers, present) : present,
+                        declaration.options);
   patch.targets = std::make_shared<const core::TargetPatch>(std::move(targets));
   return patch;
 }

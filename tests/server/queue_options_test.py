@@ -174,6 +174,16 @@ class QueueOptions(CommandTest):
         self.sluice("topics", "create", "alert")
         self.assertEqual(explained("hooks"), ("HEALTHY", []))
 
+    def test_an_entry_with_a_target_keeps_signing_and_order(self):
+        secrets = self.write("secrets", "hooks * " + self.sluice("secret", "create").stdout)
+        config = {"dispatch": {"signing_secrets": str(secrets)},
+                  "queues": [{"name": "hooks", "http_target": {"uri_override": {"path_override": {"path": "/v2"}}}}]}
+        file = self.write("sluice.yaml", json.dumps(config))
+        self.serve("--config", str(file))
+        self.update("--sign", "hooks", "--ordered")
+        self.serve("--config", str(file))
+        self.assertEqual(self.overrides(), {"Sluice-Flow-Control": "ordered", "Sluice-Sign": "hooks"})
+
     def test_the_file_keeps_the_options_that_it_omits(self):
         config = {"topics": [{"name": "hook-events"}],
                   "queues": [{"name": "hooks", "history": "full", "events": "hook-events", "no_retry": [410, 422]},
