@@ -29,7 +29,7 @@ sluice_library(sluice_cli
       remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
       remote/backlog_messages.cc remote/erase.cc remote/lost_settings.cc remote/queue_option_flags.cc remote/queue_progress.cc
       remote/body_flags.cc remote/keys.cc remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
-      remote/jobs.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
+      remote/jobs.cc remote/moved_target.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
     remote/transfer/call_retries.cc remote/transfer/export_admin.cc remote/transfer/queue_rules.cc
       remote/transfer/task_export.cc remote/transfer/task_fields.cc remote/transfer/task_import.cc
       remote/transfer/task_importer.cc remote/transfer/task_line.cc remote/transfer/task_service.cc

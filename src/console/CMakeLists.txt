@@ -1,5 +1,5 @@
 # The web pages for operators. Their files are compressed into the library, so that the server needs no folder.
-set(web_files api.js app.js attempts.js charts.js controls.js curl.js dead_letters.js dialogs.js dom.js icon.svg
+set(web_files api.js app.js attempts.js charts.js controls.js curl.js dead_letters.js dialogs.js dom.js icon.svg moved_target.js
   icons.js index.html json.js key_list.js letter_list.js lists.js live.js login.js losses.js message.js message_letters.js messages.js
   overview.js pages.css payload.js pubsub_actions.js push_request.js queue.js queue_actions.js session.js settings.js sidebar.js
   style.css subscription.js tables.js task.js task_letters.js task_list.js text.js topic.js welcome.js why.js

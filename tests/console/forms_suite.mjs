@@ -349,6 +349,33 @@ test('the edit of a dead letter refuses a URL that its key replaces', async () =
   await tab.submit('Redrive', {URL: `${target.url}/edited`}, /^URL: .*has a URL/);
 });
 
+test('no form sends credentials to another host unless the user says so', async () => {
+  const {tab, pages, data, queue, job} = await startShop();
+  const elsewhere = `${target.url.replace('127.0.0.1', 'localhost')}/moved`;
+  const consent = {'Send the credentials to a new host too': true};
+  const [headers, oidcToken] = [{'X-Api-Key': 'hush'}, {serviceAccountEmail: 'a@shop.test'}];
+
+  await data.call('PATCH', `/v1/${job}?updateMask=httpTarget`, {httpTarget: {uri: target.url, headers, oidcToken}});
+  await tab.go(pages.job);
+  await tab.press('Edit');
+  await tab.submit('Save', {URL: elsewhere}, /^URL: This would send the header X-Api-Key and the token of a@shop.test/);
+  await tab.submit('Save', consent);
+  assert.equal((await data.call('GET', `/v1/${job}`)).httpTarget.uri, elsewhere);
+
+  await data.call('POST', `/v1/${data.subscription('billing')}:modifyPushConfig`, {pushConfig: {pushEndpoint: target.url, oidcToken}});
+  await tab.go(pages.subscription);
+  await tab.press('Edit');
+  await tab.submit('Save', {'Push endpoint': elsewhere}, /the token of a@shop.test/);
+  await tab.submit('Save', {'Push endpoint': `${target.url}/same-host`});
+
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/keyed`, httpRequest: {url: `${target.url}/refusing`, headers}}));
+  await data.until(queue, ({dead_letters: letters}) => letters === 2);
+  await tab.go(pages.taskLetters);
+  await tab.press('Edit keyed');
+  await tab.submit('Redrive', {URL: elsewhere}, /the header X-Api-Key/);
+  await tab.submit('Redrive', {Headers: 'X-Api-Key: new'});
+});
+
 test("a subscription's form names the default backoff, and refuses the own topic for dead letters", async () => {
   const {tab, pages} = await startShop();
   await tab.go(pages.subscription);

@@ -393,6 +393,15 @@ class RemovedPushSettings(CommandTest):
                                                              'pushConfig.oidcToken (was {"serviceAccountEmail":"b@example.com"})\n')
         self.assertEqual(self.update("--push-endpoint", url) + self.update("--push-endpoint", ""), "")
 
+    def test_a_token_follows_to_another_host_only_if_it_is_named(self):
+        old, new = self.enterContext(Target()).url, self.enterContext(Target()).url
+        self.serve("--topics", "orders")
+        account = "--push-auth-service-account", "a@example.com"
+        self.sluice("subscriptions", "create", "billing", "--topic", "orders", "--push-endpoint", old, *account)
+        self.assertIn(" ".join(account), self.sluice("subscriptions", "update", "billing", "--push-endpoint", new, code=1).stderr)
+        self.assertEqual(self.call("GET", f"/v1/{self.NAME}")["pushConfig"]["pushEndpoint"], old)
+        self.assertEqual(self.update("--push-endpoint", new, *account), "")
+
     def test_the_update_goes_ahead_if_reading_them_is_denied(self):
         # Every role that may update may also read, so this stands for a proxy with rules of its own.
         def answer(request):

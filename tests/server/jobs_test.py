@@ -139,6 +139,42 @@ class Api(JobTest):
                          f'httpTarget.headers, httpTarget.httpMethod (was "POST"), httpTarget.uri (was "{self.target.url}"), '
                          'attemptDeadline (was "180s")\n')
 
+    def test_no_credential_follows_a_job_to_another_host_unless_it_is_named(self):
+        def stored():
+            return self.call("GET", f"/v1/{JOB}")["httpTarget"]
+
+        def move(*flags, url="https://new.test/", code=0):
+            before = stored()
+            errors = self.sluice("jobs", "update", "j", "--url", url, *flags, code=code).stderr
+            self.assertEqual(stored()["uri"], before["uri"] if code else url)
+            self.assertNotIn("hush", errors)
+            return errors
+
+        def replace(**fields):
+            self.call("PATCH", f"/v1/{JOB}?updateMask=httpTarget", {"httpTarget": {"uri": "https://old.test/", **fields}})
+
+        self.serve("--virtual-time")
+        self.create(schedule="0 0 1 1 *")
+        replace(headers={"X-Api-Key": "hush", "X-Shop": "a"})
+        move(url="https://OLD.test:443/other")
+        for url in "https://new.test/", "https://old.test:8443/", "http://old.test:443/":
+            self.assertRegex(move("--header", "Authorization=new", url=url, code=1), "--header X-Api-Key=VALUE.*--clear-headers")
+        move("--header", "x-api-key=new")
+        self.assertEqual(stored()["headers"]["X-Shop"], "a")
+        move("--clear-headers", url="https://third.test/")
+
+        account = {"serviceAccountEmail": "a@example.com"}
+        replace(oidcToken={**account, "audience": "old"})
+        self.assertIn("keep it with --service-account a@example.com", move(code=1))
+        self.assertIn("--token-audience", move("--service-account", "a@example.com", code=1))
+        move("--service-account", "a@example.com", "--token-audience", "")
+        self.assertEqual(stored()["oidcToken"], account)
+        for kind in "oidcToken", "oauthToken":
+            replace(**{kind: account})
+            self.assertIn("remove it with --service-account ''", move(code=1))
+            move("--service-account", "")
+            self.assertNotIn(kind, stored())
+
     def test_an_update_prints_no_secret_of_a_url(self):
         self.serve("--topics", "ticks:clock")
         url = "https://me:secret@example.com/hooks/path?token=secret"

@@ -21,6 +21,7 @@
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/lost_settings.h"
+#include "cli/remote/moved_target.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/setting_flags.h"
 #include "responses/jobs.h"
@@ -44,6 +45,8 @@ constexpr SettingFlag kJobFlags[] = {
     {"body", "httpTarget.body", SettingKind::kBytes, "", SettingFlag::kNoFlag},
     {"service-account", "httpTarget.oidcToken.serviceAccountEmail", SettingKind::kMainText,
      "Send an OIDC token for this account; an empty value removes the token and its audience"},
+    {"token-audience", "httpTarget.oidcToken.audience", SettingKind::kText,
+     "Audience of the OIDC token [default: the URL]"},
     {"topic", "pubsubTarget.topicName", SettingKind::kTopic, "Publish a message to this topic"},
     {"message", "pubsubTarget.data", SettingKind::kBytes, "Data of the message, taken literally"},
     {"attribute", "pubsubTarget.attributes", SettingKind::kPairs,
@@ -201,6 +204,10 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
                             service.Create(name.substr(0, name.rfind('/')), patch.resource));
     PrintName(job, is_json_);
   } else {
+    SLUICE_RETURN_IF_ERROR(CheckNoCredentialMoves(
+        service, name, patch, {"httpTarget", "uri", "--service-account", "--token-audience"}));
+    // An empty --service-account removes a token of either kind.
+    if (settings_.ValueOf("service-account") == "") patch.mask += ",httpTarget.oauthToken";
     for (const std::string& path : patch.merged_maps) {
       SLUICE_RETURN_IF_ERROR(KeepOtherEntries(service, name, path, &patch));
     }

@@ -22,6 +22,7 @@
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/lost_settings.h"
+#include "cli/remote/moved_target.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/setting_flags.h"
 
@@ -301,6 +302,10 @@ CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string
       PrintName(created, is_json_);
       return absl::OkStatus();
     }
+    SLUICE_RETURN_IF_ERROR(
+        CheckNoCredentialMoves(service, name, patch,
+                               {"pushConfig", "pushEndpoint", "--push-auth-service-account",
+                                "--push-auth-token-audience"}));
     const RemovedSettings removed(service, name, patch, {"pushConfig"});
     const Json update = {{"subscription", changes}, {"updateMask", patch.mask}};
     SLUICE_ASSIGN_OR_RETURN(const Json updated, service.Patch(name, "", update));

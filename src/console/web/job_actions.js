@@ -6,6 +6,7 @@ import {ask, askIfInDoubt} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {go} from './live.js';
+import {checkMove, moveFields} from './moved_target.js';
 import {mayExplain} from './permissions.js';
 import {defaultProject} from './session.js';
 import {applyChanges, checkName, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
@@ -108,6 +109,9 @@ export const createJob = (target) =>
     },
   });
 
+/** @param {import('./api.js').Json} job */
+const requestOfJob = ({httpTarget}) => ({...httpTarget, url: httpTarget?.uri});
+
 /** @param {string} name */
 export async function editJob(name) {
   const before = await get(jobPath(name));
@@ -116,13 +120,14 @@ export async function editJob(name) {
     title: `Edit ${idOf(name)}`,
     action: 'Save',
     notes: ['If the configuration file declares this job, the next start or reload restores its settings.'],
-    fields: fieldsOf(settingsOf(target), before),
+    fields: fieldsOf(settingsOf(target), before).flatMap((each) => (each.name === 'httpTarget.uri' ? [each, ...moveFields(before.httpTarget)] : [each])),
     preview: PREVIEW,
     async submit(values) {
       const current = await get(jobPath(name));
       if (!(target in current)) throw new Problem('Someone has changed the kind of this job in the meantime. Cancel, and edit it again.');
       const {resource, paths} = applyChanges(settingsOf(target), values, before, current);
       if (!paths.length) return 'Nothing was changed.';
+      checkMove('httpTarget.uri', values, requestOfJob(current), requestOfJob(resource), `sluice jobs update ${name} --service-account ''`);
       await call('PATCH', `${jobPath(name)}?updateMask=${paths.join()}`, named(resource, name));
       return `Saved the settings of ${idOf(name)}.`;
     },

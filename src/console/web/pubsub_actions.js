@@ -5,6 +5,7 @@ import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, 
 import {backlogDependents, subscriptionDependents, topicDependents} from './dependents.js';
 import {ask} from './dialogs.js';
 import {go, messageOf, warn} from './live.js';
+import {checkMove, moveFields} from './moved_target.js';
 import {defaultProject} from './session.js';
 import {applyChanges, checkName, DURATION, fieldsOf, FLAG, idField, notZero, PAIRS, projectField, SECONDS, TEXT, WHOLE} from './settings.js';
 import {counted, fieldProblem, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
@@ -290,16 +291,21 @@ function warnOfLostSettings(before, after, paths) {
   }
 }
 
+/** @param {Json} subscription */
+const pushOf = ({pushConfig}) => ({url: pushConfig?.pushEndpoint, oidcToken: pushConfig?.oidcToken});
+
 /** @param {string} name */
 export async function editSubscription(name) {
   const before = await get(pubsubPath(name));
+  const [endpoint, ...others] = fieldsOf(SUBSCRIPTION_SETTINGS, before);
   return ask({
     title: `Edit ${idOf(name)}`,
     action: 'Save',
-    fields: [...fieldsOf(SUBSCRIPTION_SETTINGS, before), CREATE_TOPICS],
+    fields: [endpoint, ...moveFields(pushOf(before)), ...others, CREATE_TOPICS],
     async submit(values) {
       const current = await getAgain(pubsubPath(name), before);
       const {resource, paths} = subscriptionOf(projectOf(name), values, before, current);
+      checkMove(endpoint.name, values, pushOf(current), pushOf(resource), `sluice subscriptions update ${name} --push-auth-service-account ''`);
       const save = async (/** @type {string[]} */ created = []) =>
         created.length && !paths.length ? `Created the dead letter topic of ${idOf(name)}.` : update('subscription', resource, paths);
       const result = await (values.createsTopics ? withMissingTopics({name, deadLetterPolicy: resource.deadLetterPolicy}, save) : save());

@@ -14,7 +14,7 @@ let areShown = false;
 addEventListener('hashchange', () => (areShown = false));
 
 /** @param {string} name of a header or a query parameter */
-const isCredential = (name) => (CREDENTIAL.test(name) && !HARMLESS.test(name)) || /^(key|sig|signature|code)$/i.test(name);
+export const isCredential = (name) => (CREDENTIAL.test(name) && !HARMLESS.test(name)) || /^(key|sig|signature|code)$/i.test(name);
 /** @param {string} text */
 const looksRandom = (text) => text.length >= 20 && (/\d/.test(text) || (/[A-Z]/.test(text) && /[a-z]/.test(text)));
 

@@ -6,6 +6,7 @@ import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
 import {readKey} from './key_actions.js';
 import {address} from './live.js';
+import {checkMove, moveFields} from './moved_target.js';
 import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
 import {count, counted, fieldProblem, fromBase64, idOf, justAfter, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
@@ -75,11 +76,12 @@ async function edit(queue, id, then) {
     title: `Edit and redrive ${titleOf(letter)}`,
     action: 'Redrive',
     text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
-    fields: requestFields({...letter, text}),
+    fields: [...requestFields({...letter, text}), ...moveFields(letter)],
     async submit(values) {
       if (!created) await refuseOverridden(queue, letter, values);
       // A form changes line breaks, so a body that was not edited keeps its bytes.
       const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
+      if (!created) checkMove('url', values, letter, httpRequest);
       // In this order, a failure in between leaves a duplicate rather than nothing.
       created ??= (await creation.earlier()) ?? (await createSuccessor(creation, letter, httpRequest));
       await command('dead-letters:delete', {queue, ids: [id]});
