@@ -1,4 +1,5 @@
-# One server with a volume of its own. Other pods reach it at sluice:8085, without TLS: keep others out by a network policy.
+# One server with a volume of its own, which other pods reach at sluice:8085. It has neither TLS nor access control, so it
+# refuses to start until you accept that below. The Helm chart can turn on both: docs/operations/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,6 +32,9 @@ spec:
       containers:
         - name: sluice
           image: sluice:latest
+          env:
+            # With "true", every pod that no network policy keeps out can read and delete everything.
+            - {name: SLUICE_ALLOW_PLAINTEXT_REMOTE, value: "false"}
           ports: [{containerPort: 8085}]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           # Not /healthz, which fails while the disk is nearly full, when the server must run so that its backlog can drain.

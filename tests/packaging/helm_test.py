@@ -30,7 +30,7 @@ from server import READY_SECONDS, Target, stop_gracefully, wait_until
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/helm/sluice"
 IMAGE = runpy.run_path(str(ROOT / "packaging/image/build"))["configuration"](b"", "1.2.3", {})["config"]
-REQUIRED = {"image": {"repository": "example/sluice", "tag": "1.2.3"}}
+REQUIRED = {"image": {"repository": "example/sluice", "tag": "1.2.3"}, "allowAnonymous": True}
 SERVICE = "sluice.jobs.svc.cluster.local"
 POD_DOMAIN = "sluice-headless.jobs.svc.cluster.local"
 
@@ -106,6 +106,7 @@ class Objects(unittest.TestCase):
         self.assertTrue(pod["securityContext"]["runAsNonRoot"])
         self.assertEqual(pod["securityContext"]["seccompProfile"], {"type": "RuntimeDefault"})
         self.assertEqual(container["securityContext"], {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}})
+        self.assertEqual(container["env"], [{"name": "SLUICE_ALLOW_PLAINTEXT_REMOTE", "value": "false"}])
         [rendered] = render({})["StatefulSet"].values()
         [of_chart] = rendered["spec"]["template"]["spec"]["containers"]
         self.assertEqual(container["startupProbe"]["httpGet"]["path"], of_chart["startupProbe"]["httpGet"]["path"])
@@ -240,6 +241,14 @@ class Objects(unittest.TestCase):
         [endpoint] = monitor["endpoints"]
         self.assertEqual((endpoint["scheme"], endpoint["interval"]), ("https", "5s"))
         self.assertEqual(endpoint["tlsConfig"], {"serverName": SERVICE, "ca": {"secret": {"name": "tls", "key": "ca.crt"}}})
+
+    def test_an_open_server_needs_consent(self):
+        for values in {}, {"tls": {"secretName": "tls"}}, {"config": {"access": {"bindings": [], "tokens": ""}}}:
+            with self.subTest(values), self.assertRaisesRegex(AssertionError, "access control is off.*allowAnonymous=true"):
+                helm("template", "sluice", CHART, values=json.dumps({"image": REQUIRED["image"], **values}))
+        bindings = [{"role": "admin", "members": "serviceAccount:ops"}]
+        for values in {"accessTokens": {"secretName": "tokens"}}, {"config": {"access": {"bindings": bindings}}}, {"config": {"access.bindings": bindings}}:
+            self.assertIn("StatefulSet", render({"allowAnonymous": False, **values}))
 
     def test_the_notes_warn_of_an_open_server(self):
         nowhere = f"--kube-apiserver=http://127.0.0.1:{free_ports(1)[0]}"

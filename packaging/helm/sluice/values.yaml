@@ -43,6 +43,8 @@ tls:
 accessTokens:
   secretName: ""
   secretKey: tokens
+# Without access control, any client that reaches a pod has full access. The chart then installs only if you set this.
+allowAnonymous: false
 
 shutdownGraceSeconds: 10 # Sluice's shutdown_grace; the termination grace period is derived from it
 startupSeconds: 1800 # how long a restore and the recovery may take before the container is restarted

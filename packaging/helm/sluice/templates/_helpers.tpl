@@ -54,3 +54,13 @@ StatefulSet and volumes remain when shards are added.
 {{- end }}
 {{- toJson $shards }}
 {{- end }}
+
+{{/* "true" if the values turn on access control, and otherwise empty. */}}
+{{- define "sluice.hasAccessControl" -}}
+{{- $config := .Values.config | default dict }}
+{{- $isOn := .Values.accessTokens.secretName }}
+{{- range list "tokens" "issuers" "client_ca" "bindings" }}
+  {{- $isOn = or $isOn (get ($config.access | default dict) .) (get $config (print "access." .)) }}
+{{- end }}
+{{- if $isOn }}true{{ end }}
+{{- end }}

@@ -2,6 +2,9 @@
 {{- if not (and .Values.image.repository .Values.image.tag) }}
   {{- fail "set image.repository and image.tag: no image is published, so push the one that `make packages` builds" }}
 {{- end }}
+{{- if not (or (include "sluice.hasAccessControl" .) .Values.allowAnonymous) }}
+  {{- fail "access control is off, so any client that reaches a pod could read and delete everything. Set accessTokens.secretName and config.access.bindings, or accept this with allowAnonymous=true" }}
+{{- end }}
 {{- if and (include "sluice.isSharded" .) (not .Values.shards.secretName) }}
   {{- fail "set shards.secretName: shards authenticate each other with a secret, such as the output of `openssl rand -hex 32`" }}
 {{- end }}
