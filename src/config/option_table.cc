@@ -156,9 +156,9 @@ void AddStorageAndProcess(std::vector<Option>* table) {
       "Write scheduled backups into this folder, or to s3://BUCKET/PREFIX or gs://BUCKET/PREFIX.",
       &O::backup, &BackupOptions::to));
   add(OptionalDurationOption("backup.interval", absl::Seconds(1), absl::Hours(24 * 366),
-                             "Time between scheduled backups. Defaults to 24h, or to 1m with "
-                             "backup.restore_if_empty. In a cluster, the default is at most half "
-                             "of the journal's retention.",
+                             "Time between scheduled backups. Defaults to 1m for a single server "
+                             "with a bucket, and otherwise to 24h. In a cluster, the default is at "
+                             "most half of the journal's retention.",
                              &O::backup, &BackupOptions::interval));
   add(IntegerOption("backup.keep", 1, 10'000,
                     "Number of scheduled backups to keep. In a bucket, Sluice also keeps hourly "

@@ -39,16 +39,17 @@ std::set<std::size_t> FirstOfEach(const std::vector<ManifestName>& manifests) {
 
 /// The indexes of the daily, the hourly and the newest backups.
 std::set<std::size_t> BackupsToKeep(const std::vector<ManifestName>& manifests,
-                                    const config::BackupOptions& options) {
+                                    const config::ServerOptions& server) {
+  const config::BackupOptions& options = server.backup;
   // The daily ones are limited by number instead of age, so that neither a wrong clock nor a long
   // downtime removes them all.
   constexpr Duration kOneDay = absl::Hours(24);
   const Duration step = std::max(kOneDay, options.interval.value_or(kOneDay));
   std::set<std::size_t> kept = FirstOfEach<absl::CivilDay>(manifests);
   std::int64_t days = 1 + kDailyBackupSpan / step;
-  // Without an interval, `keep` stands for days, although a disposable disk is backed up more
-  // often.
-  if (options.restore_if_empty && !options.interval)
+  // With the default interval of a minute, `keep` backups would span only minutes, so it also
+  // counts days.
+  if (!server.cluster.is_on() && !options.interval)
     days = std::max(days, static_cast<std::int64_t>(options.keep));
   while (std::ssize(kept) > days) kept.erase(kept.begin());
   for (const std::size_t i : FirstOfEach<absl::CivilHour>(manifests)) {
@@ -120,7 +121,7 @@ Status BucketPruner::Prune(const std::vector<ManifestName>& manifests,
 
 std::vector<ManifestName> BucketPruner::DeleteManifests(const std::vector<ManifestName>& manifests,
                                                         Round& round) {
-  const std::set<std::size_t> kept = BackupsToKeep(manifests, context_.options.backup);
+  const std::set<std::size_t> kept = BackupsToKeep(manifests, context_.options);
   std::vector<ManifestName> remaining;
   std::set<std::string> still_noted;
   for (std::size_t i = 0; i < manifests.size(); ++i) {

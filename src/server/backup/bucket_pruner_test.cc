@@ -75,8 +75,7 @@ TEST_F(Pruning, TheDailyBackupsOfAWeekAreKeptHoweverOldTheyAre) {
   EXPECT_THAT(Kept(), ElementsAre(168, 192, 2400));
 }
 
-TEST_F(Pruning, KeepCountsDaysIfADisposableDiskHasTheDefaultInterval) {
-  server_->options.backup.restore_if_empty = true;
+TEST_F(Pruning, KeepCountsDaysIfASingleServerHasTheDefaultInterval) {
   server_->options.backup.interval.reset();
   server_->options.backup.keep = 10;
   for (int day = 0; day < 12; ++day) Add(absl::Hours(day * 24));

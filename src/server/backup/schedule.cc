@@ -20,8 +20,9 @@ namespace sluice::server {
 namespace {
 
 constexpr Duration kDefaultBackupInterval = absl::Hours(24);
-/// The default with `restore_if_empty`, where a crash loses all work since the last backup.
-constexpr Duration kDisposableDiskInterval = absl::Minutes(1);
+/// The default for a bucket outside a cluster, where a lost disk costs all work since the last
+/// backup. A bucket gets only what has changed, so frequent backups are cheap.
+constexpr Duration kSingleServerBucketInterval = absl::Minutes(1);
 constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
 constexpr Duration kRecordRetry = absl::Seconds(3);
@@ -76,8 +77,9 @@ void BackupSchedule::Start() {
   // The journal must still reach back to a backup while the next one is written, or is retried.
   const Duration retention =
       context_.membership == nullptr ? absl::InfiniteDuration() : context_.membership->retention();
-  interval_ = options_.interval.value_or(options_.restore_if_empty
-                                             ? kDisposableDiskInterval
+  const bool is_bucket = BucketUrl::IsMeant(options_.to);
+  interval_ = options_.interval.value_or(is_bucket && context_.membership == nullptr
+                                             ? kSingleServerBucketInterval
                                              : std::min(kDefaultBackupInterval, retention / 2));
   if (interval_ >= retention) {
     WarnNotRestorable(*context_.host.log,
@@ -85,7 +87,7 @@ void BackupSchedule::Start() {
   }
   // The key is secret, so the id is derived from it.
   const std::string id = Hmac().Of(std::to_string(context_.engine->identity_key()), {"backups"});
-  const auto make = BucketUrl::IsMeant(options_.to) ? MakeBucketTarget : MakeFolderTarget;
+  const auto make = is_bucket ? MakeBucketTarget : MakeFolderTarget;
   series_ = "sluice-" + absl::BytesToHexString(id.substr(0, 4));
   target_ = make({context_, series_, [this] { return CheckRunning(); }, RequestOptions(),
                   [this] { return last_began_.has_value(); }, takeover_.get()});

@@ -70,13 +70,19 @@ TEST_F(Schedule, ARestartNeitherRepeatsNorPostponesABackup) {
   }
 }
 
-TEST_F(Schedule, TheDefaultIntervalIsADay) {
+TEST_F(Schedule, TheDefaultIntervalIsAMinuteForABucketAndADayForAFolder) {
   options().interval.reset();
-  WrittenAtStart();
-  for (const int hours : {23, 24}) {
+  for (const auto& [to, interval] : {std::pair(std::string(kUrl), absl::Minutes(1)),
+                                     std::pair(Path("backups"), absl::Hours(24))}) {
+    options().to = to;
+    EXPECT_EQ(WrittenAtStart(), 1) << to;
     Stop();
-    clock_.Advance(absl::Hours(hours));
-    EXPECT_EQ(WrittenAtStart(), hours == 24 ? 1 : 0);
+    clock_.Advance(interval - absl::Seconds(1));
+    EXPECT_EQ(WrittenAtStart(), 0) << to;
+    Stop();
+    clock_.Advance(interval);
+    EXPECT_EQ(WrittenAtStart(), 1) << to;
+    Stop();
   }
 }
 
