@@ -44,4 +44,8 @@ bool MayActAsAllOf(const Grants& grants, std::string_view project) {
          (project != kAnyProject && grants.Allow(kActAs, AccountResource(project, kAllAccounts)));
 }
 
+bool MayRedirectTokens(const Grants& grants, std::string_view project, std::string_view account) {
+  return account.empty() ? MayActAsAllOf(grants, project) : MayActAs(grants, account);
+}
+
 }  // namespace sluice::access

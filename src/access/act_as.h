@@ -29,5 +29,9 @@ inline constexpr std::string_view kAllAccounts = "*";
 [[nodiscard]] bool MayActAs(const Grants& grants, std::string_view account);
 /// Whether it may use every account of `project`; with kAnyProject, every account.
 [[nodiscard]] bool MayActAsAllOf(const Grants& grants, std::string_view project);
+/// Whether it may choose where the tasks of a queue in `project` go. `account` is that of the
+/// queue's token. If it is empty, each task may have a token of its own.
+[[nodiscard]] bool MayRedirectTokens(const Grants& grants, std::string_view project,
+                                     std::string_view account);
 
 }  // namespace sluice::access

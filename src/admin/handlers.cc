@@ -148,6 +148,19 @@ bool Allows(const Context& api, const Request& request, std::string_view permiss
   return caller == nullptr ? api.parts.is_open_to_all : caller->grants.Allow(*known, resource);
 }
 
+Status Deny(const Context& api, const Request& request, std::string_view permission,
+            std::string_view resource, std::string_view explanation) {
+  const access::CallerPtr caller = front::CallerFrom(request.caller);
+  return api.parts.refusals->Denied(caller == nullptr ? access::Identity() : caller->identity,
+                                    permission, resource, request.path, explanation);
+}
+
+Status Require(const Context& api, const Request& request, std::string_view permission,
+               std::string_view resource, std::string_view explanation) {
+  if (Allows(api, request, permission, resource)) return {};
+  return Deny(api, request, permission, resource, explanation);
+}
+
 ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                 std::string_view resource) {
   return Allows(api, request, "sluice.responses.get", resource) ? ResponseAccess::kAllowed

@@ -37,6 +37,9 @@ namespace sluice::env {
 class Clock;
 class VirtualClock;
 }  // namespace sluice::env
+namespace sluice::front {
+class Refusals;
+}  // namespace sluice::front
 namespace sluice::telemetry {
 class AuditLog;
 class History;
@@ -89,6 +92,7 @@ struct Dependencies {
   /// Whether access control is off. If this is false, a request without an authenticated caller has
   /// no permissions.
   bool is_open_to_all = false;
+  front::Refusals* refusals = nullptr;  // Needed unless `is_open_to_all`.
   bool is_strict = false;
   bool requires_act_as = false;
   bool has_policies = false;  // Whether stored IAM policies are enforced.
@@ -112,11 +116,18 @@ struct Context {
 using Request = net::HttpRequest;
 using Response = net::HttpResponse;
 
-/// Whether the caller has `permission` on `resource`. Handlers use this for permissions beyond the
-/// one that their route requires. An empty `resource` means the whole server. Returns false for an
-/// unknown permission.
+/// Whether the caller has `permission` on `resource`. Handlers use this to leave out what the
+/// caller may not see. An empty `resource` means the whole server. Returns false for an unknown
+/// permission.
 [[nodiscard]] bool Allows(const Context& api, const Request& request, std::string_view permission,
                           std::string_view resource);
+/// Refuses a request for lack of a permission beyond the one that its route requires. Like every
+/// refusal, it is logged and counted. `explanation` is a sentence on why the permission is needed.
+Status Deny(const Context& api, const Request& request, std::string_view permission,
+            std::string_view resource, std::string_view explanation = {});
+/// Calls Deny unless the caller has the permission.
+Status Require(const Context& api, const Request& request, std::string_view permission,
+               std::string_view resource, std::string_view explanation = {});
 /// Returns whether the caller may read the responses that targets sent to attempts and pushes. That
 /// requires the permission `sluice.responses.get` on `resource`.
 [[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,

@@ -13,6 +13,7 @@
 #include "base/nesting.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "front/access/refusals.h"
 
 namespace sluice::admin {
 namespace {
@@ -66,8 +67,13 @@ net::HttpResponse JsonResponse(int http_status, const Json& body) {
 }
 
 net::HttpResponse ErrorResponse(const Status& status) {
-  return HttpError(api::HttpStatusOf(status.code()), api::NameOf(status.code()),
-                   api::ClientMessage(status));
+  net::HttpResponse response = HttpError(api::HttpStatusOf(status.code()),
+                                         api::NameOf(status.code()), api::ClientMessage(status));
+  if (absl::IsUnauthenticated(status)) {
+    response.headers.push_back(
+        {std::string(front::kAuthenticateHeader), std::string(front::kAuthenticateBearer)});
+  }
+  return response;
 }
 
 net::HttpResponse NoSuchPath(const net::HttpRequest& request) {

@@ -47,7 +47,9 @@ StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& se
   return access;
 }
 
-Status AccessControl::CheckFiles(const Settings& settings, const Dependencies& dependencies) {
+Status AccessControl::CheckFiles(const Settings& settings, Dependencies dependencies) {
+  front::Refusals unused(nullptr);
+  dependencies.refusals = &unused;
   return AccessControl(settings, dependencies).sources_.ReadFiles();
 }
 
@@ -58,17 +60,15 @@ Status AccessControl::Check(const Settings& settings, const Dependencies& depend
 }
 
 AccessControl::AccessControl(const Settings& settings, const Dependencies& dependencies)
-    : warnings_("access_refused", "who", dependencies.log, dependencies.log_writer),
-      authenticator_(IssuersOf(settings.options.access), settings.options.access.audiences,
+    : authenticator_(IssuersOf(settings.options.access), settings.options.access.audiences,
                      {.has_client_ca = !settings.options.access.client_ca.empty(),
                       .email_issuers = settings.options.access.trusted_email_issuers}),
       sources_(settings.options.access, &authenticator_, dependencies.clock, dependencies.files,
                dependencies.log),
-      refusals_([this](const front::Refusal& refusal) { Warn(refusal); }),
       policies_(PoliciesOf(settings.options.access, dependencies)),
-      calls_(&authenticator_, dependencies.clock, &refusals_, policies_.get(),
+      calls_(&authenticator_, dependencies.clock, dependencies.refusals, policies_.get(),
              settings.options.access.require_act_as),
-      guard_({&authenticator_, dependencies.clock, &refusals_, policies_ != nullptr}) {
+      guard_({&authenticator_, dependencies.clock, dependencies.refusals, policies_ != nullptr}) {
   authenticator_.SetBindings(settings.config.bindings);
 }
 
@@ -81,13 +81,6 @@ void AccessControl::Reload(const Settings& settings) {
 void AccessControl::ForgetResources() {
   if (policies_ != nullptr) policies_->Clear();
   calls_.queue_targets().Clear();
-}
-
-void AccessControl::Warn(const front::Refusal& refusal) {
-  warnings_.Warn(refusal.who, [refusal](telemetry::Logger& log) {
-    log.Warn("access_refused",
-             {{"who", refusal.who}, {"call", refusal.call}, {"reason", refusal.reason}});
-  });
 }
 
 }  // namespace sluice::server

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Assembles access control from the objects that authenticate callers and check their permissions,
-// and logs the requests that it denies.
+// Assembles access control from the objects that authenticate callers and check their permissions.
 //
 // Threading: call Start and Reload on the thread that starts and stops the server. Any thread may
 // call the other methods.
@@ -22,7 +21,6 @@
 #include "server/access_sources.h"
 #include "server/settings.h"
 #include "telemetry/logging.h"
-#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 
@@ -33,8 +31,8 @@ class AccessControl {
     const env::Clock* clock = nullptr;  // real time
     env::FileSystem* files = nullptr;
     telemetry::Logger* log = nullptr;
-    env::Executor* log_writer = nullptr;
-    env::Executor* worker = nullptr;  // resumes calls that waited for an IAM policy to be read
+    front::Refusals* refusals = nullptr;  // the two checks need none
+    env::Executor* worker = nullptr;      // resumes calls that waited for an IAM policy to be read
   };
 
   /// Reads the token file and the key sets, and begins to watch them for changes.
@@ -45,7 +43,7 @@ class AccessControl {
   /// Returns the same errors and logs the same warnings as Start, but does not fetch any URL.
   static Status Check(const Settings& settings, const Dependencies& dependencies);
   /// The same without the warnings. It needs no engine.
-  static Status CheckFiles(const Settings& settings, const Dependencies& dependencies);
+  static Status CheckFiles(const Settings& settings, Dependencies dependencies);
 
   AccessControl(const Settings& settings, const Dependencies& dependencies);
 
@@ -59,17 +57,12 @@ class AccessControl {
 
   [[nodiscard]] front::EntryGuard* guard() { return &guard_; }
   [[nodiscard]] front::CallAccess* calls() { return &calls_; }
-  [[nodiscard]] front::RefusalStats stats() const { return refusals_.stats(); }
   [[nodiscard]] bool has_failed_source() const { return sources_.has_failed(); }
   [[nodiscard]] std::uint64_t tokens_digest() const { return sources_.tokens_digest(); }
 
  private:
-  void Warn(const front::Refusal& refusal);
-
-  telemetry::WarningLimiter warnings_;
   access::Authenticator authenticator_;
   AccessSources sources_;
-  front::Refusals refusals_;
   std::unique_ptr<front::StoredPolicies> policies_;  // null unless access.iam_policies is set
   front::CallAccess calls_;
   front::EntryGuard guard_;

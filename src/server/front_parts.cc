@@ -73,7 +73,7 @@ telemetry::MetricsInput CollectStats(const Context& context, bool may_use_disk) 
   input.removals = context.readiness->removals().totals();
   input.dispatch = context.dispatcher->stats();
   input.connections = context.port->stats();
-  if (context.access != nullptr) input.refusals = context.access->stats();
+  input.refusals = context.refusals->stats();
   input.rpcs = context.rpc_recorder->Read();
   input.rpcs_open = context.rpc_recorder->open_count();
   if (context.faults != nullptr) input.fault_calls_held = context.faults->held_count();
@@ -190,7 +190,7 @@ std::optional<Failure> CheckPortAndFiles(Context& context, PartObjects& /*object
     // The warnings about these files are logged later, when access control starts.
     telemetry::Logger silent({}, {}, *host.clock, [](std::string_view) {});
     status = AccessControl::CheckFiles(
-        context.settings, {nullptr, host.clock, host.files, &silent, &at_once, &at_once});
+        context.settings, {nullptr, host.clock, host.files, &silent, nullptr, &at_once});
   }
   status.Update(listener::PortServer::Check(port));
   status.Update(CheckPortFile(context.options.port_file, *host.files));
@@ -235,15 +235,28 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.requires_act_as = context.options.access.require_act_as;
   api.has_policies = context.options.access.iam_policies;
   api.is_open_to_all = !context.settings.is_access_controlled();
+  api.refusals = context.refusals;
   api.is_strict = context.options.strict;
   context.admin_api = objects.Make<admin::HttpApi>(std::move(api));
+  return std::nullopt;
+}
+
+std::optional<Failure> MakeRefusals(Context& context, PartObjects& objects) {
+  auto* const warnings = objects.Make<telemetry::WarningLimiter>(
+      "access_refused", "who", context.host.log, context.log_writer);
+  context.refusals = objects.Make<front::Refusals>([warnings](const front::Refusal& refusal) {
+    warnings->Warn(refusal.who, [refusal](telemetry::Logger& log) {
+      log.Warn("access_refused",
+               {{"who", refusal.who}, {"call", refusal.call}, {"reason", refusal.reason}});
+    });
+  });
   return std::nullopt;
 }
 
 std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects) {
   StatusOr<std::unique_ptr<AccessControl>> access = AccessControl::Start(
       context.settings, {context.engine, context.host.clock, context.host.files, context.host.log,
-                         context.log_writer, context.worker});
+                         context.refusals, context.worker});
   if (!access.ok()) return SettingsFailure(access.status());
   context.access = objects.Own(*std::move(access));
   return std::nullopt;

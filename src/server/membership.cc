@@ -207,12 +207,9 @@ void Membership::MakeDonor() {
         return engine_->StageBackup(dir);
       },
       [this](const std::string& peer, const Status& refusal) {
-        const std::string who = peer.substr(0, peer.rfind(':'));
-        refusals_.Warn(who, [who, refusal](telemetry::Logger& log) {
-          log.Warn(
-              "access_refused",
-              {{"who", who}, {"call", front::cluster::kCopyPath}, {"reason", Message(refusal)}});
-        });
+        parts_.refusals->CountDenied({peer.substr(0, peer.rfind(':')),
+                                      std::string(front::cluster::kCopyPath),
+                                      std::string(Message(refusal))});
       }});
 }
 

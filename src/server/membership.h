@@ -21,6 +21,7 @@
 #include "config/server_options.h"
 #include "engine/cluster/cluster_node.h"
 #include "env/executor.h"
+#include "front/access/refusals.h"
 #include "front/cluster/copy_donor.h"
 #include "front/cluster/router.h"
 #include "server/copy_fetcher.h"
@@ -31,7 +32,6 @@
 #include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "telemetry/logging.h"
-#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 
@@ -70,6 +70,7 @@ class Membership final : private engine::ClusterListener {
     Readiness* readiness = nullptr;
     telemetry::Logger* log = nullptr;
     env::Executor* log_writer = nullptr;
+    front::Refusals* refusals = nullptr;
     std::string_view version;
     env::FileSystem* files = nullptr;
     const env::Clock* clock = nullptr;
@@ -146,7 +147,6 @@ class Membership final : private engine::ClusterListener {
   std::unique_ptr<engine::ClusterNode> node_;
   std::unique_ptr<NodeEngine> engine_;
   std::unique_ptr<admin::ClusterApi> api_;
-  telemetry::WarningLimiter refusals_{"access_refused", "who", parts_.log, parts_.log_writer};
   std::unique_ptr<front::cluster::CopyDonor> donor_;
   std::unique_ptr<CopyFetcher> fetcher_;
 };

@@ -5,6 +5,7 @@ The roles of the last release must also allow the same calls as they did there.
 """
 
 import configparser
+import itertools
 import json
 import pathlib
 import re
@@ -17,7 +18,7 @@ from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoRe
 
 from calls import create_token, send_request
 from options import BINARY
-from server import Server, scratch
+from server import Server, Target, scratch
 
 SOON = 20  # seconds; the limit for waiting
 ROLES = ("reader", "sender", "receiver", "support", "keyAdmin", "operator", "admin")
@@ -25,6 +26,7 @@ REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference"
 REFUSED = (grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED)
 BODY = {}
 QUEUE = "projects/local/locations/local/queues/q"
+WALKED = "projects/local/locations/local/queues/walked"
 TOPIC = "projects/local/topics/top"
 REST_PACKAGES = ("google.cloud.scheduler", "google.cloud.tasks", "google.pubsub")
 
@@ -169,6 +171,31 @@ class Methods(unittest.TestCase):
                 with self.subTest(request=f"{verb} {path}", role=role):
                     status = self.request(verb, path, role, None if verb == "GET" else BODY)
                     self.assertEqual(status not in (401, 403), allowed is None or role in allowed, status)
+
+    def refusals(self):
+        page = send_request(self.server.address, "GET", "/metrics", token=self.tokens["admin"]).text
+        return {reason: int(count) for reason, count in re.findall(r'^sluice_access_refused_total.reason="(\w+)". (\d+)', page, re.M)}
+
+    def test_each_refusal_of_a_route_is_counted(self):
+        """The bodies reach the checks that handlers make themselves. Each route also gets an empty one."""
+        self.assertEqual(self.request("POST", f"/v2/{WALKED.rpartition('/')[0]}", "admin", {"name": WALKED}), 200)
+        bodies = {"/admin/v1/keys:update": {"queue": WALKED, "key": "acme", "url": self.enterContext(Target()).url},
+                  "/admin/v1/keys:erase": {"queue": WALKED, "key": "acme"},
+                  "/admin/v1/tasks:select": {"queue": WALKED, "action": "redrive"}}
+        narrow = "keyAdmin", "roles/cloudtasks.taskDeleter", "roles/cloudtasks.viewer"
+        counts, refused_by_handler = self.refusals(), set()
+        for (verb, path), role in itertools.product(self.routes, (None, "no role", *narrow)):
+            path = path.replace("*", "" if path.startswith("/ui") else "x")
+            statuses = [self.request(verb, path, role, None if verb == "GET" else BODY)]
+            if path in bodies:
+                statuses.append(self.request(verb, path, role, bodies[path]))
+                if statuses == [400, 403]:
+                    refused_by_handler.add(path)
+            if path != "/admin/v1/whoami":  # whose 401 tells the console to show its login
+                counts["unauthenticated"] += statuses.count(401)
+            counts["permission_denied"] += statuses.count(403)
+            self.assertEqual(self.refusals(), counts, (verb, path, role))
+        self.assertEqual(refused_by_handler, set(bodies))
 
     def test_what_the_narrow_roles_may_do(self):
         # The tests above have shown that the server follows the page.

@@ -5,6 +5,7 @@ access_methods_test.py checks which calls each role allows.
 """
 
 import json
+import re
 import time
 
 from calls import create_token, send_request
@@ -143,6 +144,52 @@ class Senders(RoleTest):
             self.expect(status, "shop", "POST", f"/v2/{HOOKS}/tasks", {"task": task})
         self.wait_for("warning: senders can get tokens of any service account", "data.out")
         self.assertEqual(self.read("data.out").count("senders can get tokens"), 1)
+
+
+class RefusalsOfHandlers(RoleTest):
+    def test_each_is_logged_and_counted_once(self):
+        """Each case has a client of its own, because the log has one refusal a minute for each."""
+        dead, snapshot = "projects/other/topics/dead", "projects/other/snapshots/before"
+        roles = {"key": "keyAdmin", "erase": "roles/cloudtasks.taskDeleter", "select": "roles/cloudtasks.viewer", "replay": "support",
+                 "redrive": "support", "seek": "receiver", "message": "operator"}
+        bindings = [{"role": role, "members": f"serviceAccount:{who}", "resources": "projects/local"} for who, role in roles.items()]
+        self.start({
+            "queues": [{"name": HOOKS, "history": "full", "state": "PAUSED"}], "topics": [{"name": TOPIC}, {"name": dead}],
+            "access": {"tokens": self.make_tokens("root", *roles), "bindings": [
+                *bindings, {"role": "admin", "members": "serviceAccount:root"},
+                {"role": "keyAdmin", "members": "allUsers", "resources": OTHER}]}})
+
+        def root(method, path, body=None):
+            return json.loads(self.expect(200, "root", method, path, body))
+
+        def counted(reason):
+            return int(re.search(rf'sluice_access_refused_total.reason="{reason}". (\d+)', self.expect(200, "root", "GET", "/metrics"))[1])
+
+        url = self.enterContext(Target()).url
+        root("POST", f"/v2/{HOOKS}/tasks", {"task": {"name": f"{HOOKS}/tasks/gone", "httpRequest": {"url": url}}})
+        root("DELETE", f"/v2/{HOOKS}/tasks/gone")
+        replay = {"queue": HOOKS, "replay_id": "1"}
+        replay["ids"] = root("POST", "/admin/v1/tasks:select", {**replay, "action": "replay", "outcome": "DELETED"})["ids"]
+        root("PUT", f"/v1/{SUBSCRIPTION}", {"topic": TOPIC, "deadLetterPolicy": {"deadLetterTopic": dead}})
+        source = {"CloudPubSubDeadLetterSourceSubscription": "worker", "CloudPubSubDeadLetterSourceSubscriptionProject": "local"}
+        [message] = root("POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA==", "attributes": source}]})["messageIds"]
+        for count, (who, route, body, status, permission) in enumerate((
+                ("key", "keys:update", {"queue": HOOKS, "key": "acme", "url": url}, 403, "iam.serviceAccounts.actAs"),
+                ("erase", "keys:erase", {"queue": HOOKS, "key": "acme"}, 403, "sluice.deadLetters.delete"),
+                ("select", "tasks:select", {"queue": HOOKS, "action": "redrive"}, 403, "sluice.deadLetters.list"),
+                ("replay", "tasks:replay", replay, 403, "cloudtasks.tasks.create"),
+                ("redrive", "messages:redrive", {"subscription": SUBSCRIPTION, "all": True}, 200, "pubsub.topics.publish"),
+                ("seek", "messages:preview-seek", {"subscription": SUBSCRIPTION, "snapshot": snapshot}, 403, "pubsub.snapshots.seek"),
+                ("message", "messages:erase", {"topic": TOPIC, "id": message}, 403, "sluice.messages.erase")), 1):
+            self.assertIn(permission, self.expect(status, who, "POST", f"/admin/v1/{route}", body))
+            self.assertEqual(counted("permission_denied"), count, route)
+            line = re.compile(f"access_refused .*serviceAccount:{who}.*{route}.*{permission}")
+            wait_until(lambda line=line: line.search(self.server.output()), SOON, self.server.output)
+
+        root("POST", f"/v2/{QUEUES}", {"name": OTHER})
+        refusal = send_request(self.server.address, "POST", "/admin/v1/keys:update", {"queue": OTHER, "key": "acme", "url": url}, status=401)
+        self.assertIn("Bearer", refusal.headers["www-authenticate"])
+        self.assertEqual(counted("unauthenticated"), 1)
 
 
 class SecretUrls(RoleTest):

@@ -483,7 +483,7 @@ class ServiceAccounts(OwnServer):
         self.expect(200, "root", "PUT", f"/v1/{SUBSCRIPTION}", {"topic": TOPIC, "deadLetterPolicy": {"deadLetterTopic": dead}})
         [message] = json.loads(self.expect(200, "root", "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA=="}]}))["messageIds"]
         call = "POST", "/admin/v1/messages:erase", {"topic": TOPIC, "id": message}
-        self.assertIn(f"on the topic {dead}", self.expect(403, "operator", *call))
+        self.assertIn(f"sluice.messages.erase on {dead}. This topic", self.expect(403, "operator", *call))
         self.assertEqual(json.loads(self.expect(200, "root", *call))["erased_messages"], 1)
 
     def test_events_need_the_permission_to_publish(self):

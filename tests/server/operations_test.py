@@ -110,9 +110,9 @@ class Check(Case):
             bindings = [{"role": role, "members": [f"user:{role[:3]}@shop.example"]} for role in roles]
             return {"access": {"bindings": bindings, "tokens": str(tokens)}}
 
-        def sender_and_user(sender, user, account="mail@shop.example"):
+        def sender_and_user(sender, user, account="mail@shop.example", role="sender"):
             return {"access": {"tokens": str(tokens), "bindings": [
-                {"role": "sender", "members": [sender]},
+                {"role": role, "members": [sender]},
                 {"role": "roles/iam.serviceAccountUser", "members": [user], "resources": [f"projects/-/serviceAccounts/{account}"]}]}}
 
         tokens = self.write("tokens", "")
@@ -135,6 +135,10 @@ class Check(Case):
                 ([], bound("sender") | host_and_scheme),
                 ([], bound("operator") | queue),
                 ([], bound("sender")),
+                (["act_as_missing"], bound("keyAdmin")),
+                ([], bound("keyAdmin"), "--access-require-act-as=false"),
+                ([], sender_and_user("group:apps", "group:apps", role="keyAdmin") | queue),
+                (["act_as_missing"], sender_and_user("group:apps", "group:apps", role="keyAdmin") | {"queues": [{"name": "mail"}]}),
                 (["allowed_hosts_missing"], public),
                 ([], public | {"http": {"allowed_hosts": ["sluice.example"]}}),
                 ([], public | bound("sender")),

@@ -23,7 +23,9 @@ struct ReplayRequest {
   QueueName queue;
   std::string replay_id;
   std::set<engine::HistoryNumber> numbers;
-  bool may_undo_deletions = true;
+  /// Refuses the replay of a deleted task, with the given explanation. Null if the caller may do
+  /// it.
+  std::function<Status(std::string_view)> deny_undo;
 };
 
 StatusOr<ReplayRequest> CheckReplayRequest(const requests::ReplayTasks& fields) {
@@ -88,10 +90,9 @@ class Replay : public std::enable_shared_from_this<Replay> {
     engine::HistoryQuery earlier{.queues = {request_.queue}};
     for (const engine::HistoryRow& row : page.rows) {
       if (row.entry.body == nullptr) continue;
-      if (row.entry.end == core::TaskEnd::kDeleted && !request_.may_undo_deletions) {
-        return Finish(ErrorResponse(absl::PermissionDeniedError(fmt::format(
-            "task {} was deleted, so replaying it needs the permission cloudtasks.tasks.create",
-            TaskName{request_.queue, row.entry.task_id}.ToString()))));
+      if (row.entry.end == core::TaskEnd::kDeleted && request_.deny_undo) {
+        return Finish(ErrorResponse(request_.deny_undo(fmt::format(
+            "The task {} was deleted, and a replay would undo that.", row.entry.task_id))));
       }
       tasks_.push_back({.task = ReplayedTask(*row.entry.body, request_.replay_id)});
       earlier.task_ids.push_back(tasks_.back().task.task_id);
@@ -163,8 +164,10 @@ void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
   const Status status = ParseRequest(request.body, &fields);
   StatusOr<ReplayRequest> parsed = status.ok() ? CheckReplayRequest(fields) : status;
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-  parsed->may_undo_deletions =
-      Allows(api, request, "cloudtasks.tasks.create", parsed->queue.ToString());
+  constexpr std::string_view kCreate = "cloudtasks.tasks.create";
+  if (const std::string queue = parsed->queue.ToString(); !Allows(api, request, kCreate, queue)) {
+    parsed->deny_undo = std::bind_front(Deny, std::cref(api), request, kCreate, queue);
+  }
   std::make_shared<Replay>(api, *std::move(parsed), respond)->Step();
 }
 

@@ -175,10 +175,9 @@ Status BeginSelection(const Context& api, const Request& request, const Respond&
         action == BulkAction::kExpedite ? api.parts.engine->now() : absl::InfinitePast();
     return SelectWaiting(api, selection, due_after, respond);
   }
-  if (!Allows(api, request, "sluice.deadLetters.list", selection.queue.ToString())) {
-    return absl::PermissionDeniedError(
-        "selecting dead letters needs the permission sluice.deadLetters.list");
-  }
+  SLUICE_RETURN_IF_ERROR(Require(api, request, "sluice.deadLetters.list",
+                                 selection.queue.ToString(),
+                                 "A selection for a redrive lists dead letters."));
   return SelectDeadLetters(api, selection, respond);
 }
 

@@ -68,12 +68,9 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
   void BeginTopic() {
     if (topic_index_ == family_.topics().size()) return EndRound();
     topic_ = family_.topics()[topic_index_++];
-    if (!Allows(api_, http_, "sluice.messages.erase", topic_.ToString())) {
-      return Finish(absl::PermissionDeniedError(fmt::format(
-          "this also needs the permission sluice.messages.erase on the topic {}, which may have "
-          "the original or a copy",
-          topic_.ToString())));
-    }
+    const Status allowed = Require(api_, http_, "sluice.messages.erase", topic_.ToString(),
+                                   "This topic may have the original or a copy of the message.");
+    if (!allowed.ok()) return Finish(allowed);
     if (const std::optional<core::MessageId> rewind = family_.TakeRewind(topic_)) {
       core::MessageId& after = read_until_.try_emplace(topic_, *rewind).first->second;
       after = std::min(after, *rewind);

@@ -41,27 +41,24 @@ Status CheckErasurePermissions(const Context& api, const Request& http,
   if (request.action != KeyAction::kErase) return {};
   for (const std::string_view permission :
        {"sluice.deadLetters.delete", "cloudtasks.queues.update"}) {
-    if (Allows(api, http, permission, request.name.queue.ToString())) continue;
-    return absl::PermissionDeniedError(fmt::format("this also needs the permission {} on {}",
-                                                   permission, request.name.queue.ToString()));
+    SLUICE_RETURN_IF_ERROR(Require(api, http, permission, request.name.queue.ToString(),
+                                   "Erasing a key also removes its dead letters and settings."));
   }
   return {};
 }
 
 /// The same rule as for a URI override, in front::ServiceAccounts::CheckQueueChange.
-Status CheckMayRedirect(const access::Caller* caller, const core::Queue& queue, bool sets_url) {
+Status CheckMayRedirect(const Context& api, const Request& http, const core::Queue& queue,
+                        bool sets_url) {
+  const access::CallerPtr caller = front::CallerFrom(http.caller);
   const std::string_view account = core::AccountOfToken(queue.config.targets.http().token);
   const std::string& project = queue.name.location.project;
   if (account.empty() && !sets_url) return {};
-  if (caller != nullptr && (account.empty() ? access::MayActAsAllOf(caller->grants, project)
-                                            : access::MayActAs(caller->grants, account))) {
-    return {};
-  }
-  return absl::PermissionDeniedError(fmt::format(
-      "url: a key's URL redirects the tokens of its tasks, so this needs the permission {} on {}",
-      access::kActAs.name(),
-      account.empty() ? access::AccountResource(project, access::kAllAccounts)
-                      : access::AccountResource(access::kAnyProject, account)));
+  if (caller != nullptr && access::MayRedirectTokens(caller->grants, project, account)) return {};
+  return Deny(api, http, access::kActAs.name(),
+              account.empty() ? access::AccountResource(project, access::kAllAccounts)
+                              : access::AccountResource(access::kAnyProject, account),
+              "A key's URL redirects the tokens of its tasks.");
 }
 
 /// What the operator might not expect after the first step.
@@ -282,9 +279,9 @@ void ActOnKey(Context& api, const Request& request, const Respond& respond) {
   const auto action = std::make_shared<RunningKeyAction>(api, *parsed, respond);
   if (!parsed->patch.url || !api.parts.requires_act_as) return action->Begin();
   SubmitOne<core::Queue>(api, engine::GetQueue{parsed->name.queue}, respond,
-                         [action, respond, caller = front::CallerFrom(request.caller),
+                         [&api, action, respond, request,
                           sets_url = !parsed->patch.url->empty()](const core::Queue& queue) {
-                           const Status allowed = CheckMayRedirect(caller.get(), queue, sets_url);
+                           const Status allowed = CheckMayRedirect(api, request, queue, sets_url);
                            if (!allowed.ok()) return respond(ErrorResponse(allowed));
                            action->Begin();
                          });

@@ -28,9 +28,8 @@ StatusOr<engine::Seek> ParseSeekPreview(const Context& api, const Request& reque
   }
   if (time || !fields.snapshot) return InvalidArgument("set either time or snapshot");
   SLUICE_ASSIGN_OR_RETURN(seek.target, SnapshotName::Parse(*fields.snapshot));
-  if (Allows(api, request, "pubsub.snapshots.seek", *fields.snapshot)) return seek;
-  return absl::PermissionDeniedError("this needs the permission pubsub.snapshots.seek on " +
-                                     *fields.snapshot);
+  SLUICE_RETURN_IF_ERROR(Require(api, request, "pubsub.snapshots.seek", *fields.snapshot));
+  return seek;
 }
 
 }  // namespace
@@ -46,7 +45,7 @@ void GroupMessages(Context& api, const Request& request, const Respond& respond)
 void RedriveMessages(Context& api, const Request& request, const Respond& respond) {
   // With a copy of the request: the sources are known only after this call has returned.
   auto allows = [&api, request](std::string_view permission, std::string_view resource) {
-    return Allows(api, request, permission, resource);
+    return Require(api, request, permission, resource).ok();
   };
   RedriveFromBacklog(request.body, MessageCallOf(api), std::move(allows), respond);
 }

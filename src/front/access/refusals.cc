@@ -78,7 +78,6 @@ Status Refusals::Denied(const access::Identity& identity, std::string_view permi
   if (identity.is_anonymous()) {
     return Unauthenticated(false, {"anonymous", std::move(call), std::string(permission)});
   }
-  permission_denied_.fetch_add(1, std::memory_order_relaxed);
   std::string notes;
   if (!explanation.empty()) notes += fmt::format(" {}", explanation);
   if (identity.has_unverified_email) notes += fmt::format(" {}", kUnverifiedEmail);
@@ -89,12 +88,15 @@ Status Refusals::Denied(const access::Identity& identity, std::string_view permi
                             WhatIsLacking(identity, permission, resource, call), notes));
   api::AddErrorInfo(&status, "IAM_PERMISSION_DENIED", "iam.googleapis.com",
                     {{"permission", std::string(permission)}, {"resource", std::string(resource)}});
-  if (report_) {
-    report_({identity.member, std::move(call),
-             fmt::format("{} on {}{}{}", permission, resource.empty() ? "the server" : resource,
-                         notes.empty() ? "" : ".", notes)});
-  }
+  CountDenied({identity.member, std::move(call),
+               fmt::format("{} on {}{}{}", permission, resource.empty() ? "the server" : resource,
+                           notes.empty() ? "" : ".", notes)});
   return status;
+}
+
+void Refusals::CountDenied(Refusal refusal) {
+  permission_denied_.fetch_add(1, std::memory_order_relaxed);
+  if (report_) report_(std::move(refusal));
 }
 
 }  // namespace sluice::front

@@ -53,6 +53,9 @@ class Refusals {
   /// path. `explanation`: a sentence on why the call needs the permission.
   Status Denied(const access::Identity& identity, std::string_view permission,
                 std::string_view resource, std::string call, std::string_view explanation = {});
+  /// Counts and reports a PERMISSION_DENIED that is not about roles, and so has an error of its
+  /// own.
+  void CountDenied(Refusal refusal);
 
   [[nodiscard]] RefusalStats stats() const {
     return {unauthenticated_.load(std::memory_order_relaxed),
