@@ -157,6 +157,27 @@ class ConsumeTest(unittest.TestCase):
             self.assertRegex(read_line(process.stderr),
                              f": exit code 65, but the subscription has no dead letter topic; retrying in {delay}$")
 
+    def assert_counts_no_dead_letter(self, code):
+        self.sluice("publish", self.name, "x")
+        process = self.consume(f"echo $SLUICE_ATTEMPT; exit {code}", *FAST, "--fail-on-dead-letters")
+        self.wait_for_lines(6)
+        process.terminate()
+        _, errors = process.communicate(timeout=30)
+        self.assertNotRegex(errors, r"moving it to|\d dead letter")
+        self.assertEqual((process.returncode, self.metric("dead_lettered_total")), (0, 0))
+
+    def test_a_message_that_a_filter_rejects_is_no_dead_letter(self):
+        dead = f"{self.name}-dead"
+        self.sluice("topics", "create", dead)
+        self.sluice("subscriptions", "create", dead, "--topic", dead, "--message-filter", "attributes:urgent")
+        self.subscribe("--dead-letter-topic", dead)
+        self.assert_counts_no_dead_letter(65)
+
+    def test_a_failure_is_no_dead_letter_if_the_topic_is_gone(self):
+        self.subscribe_with_dead_letters()
+        self.sluice("topics", "delete", f"{self.name}-dead")
+        self.assert_counts_no_dead_letter(1)
+
     def test_restarts_cost_waiting_messages_no_attempts(self):
         self.subscribe_with_dead_letters()
         self.sluice("publish", self.name, *map(str, range(50)))

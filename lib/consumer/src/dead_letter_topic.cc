@@ -44,6 +44,9 @@ Status KeepDeadLetters(Broker& broker, const std::string& topic, bool may_subscr
                        const LogFunction& log) {
   const StatusOr<bool> keeps = KeepsMessages(broker, topic);
   if (absl::IsUnimplemented(keeps.status()) || keeps.value_or(false)) return absl::OkStatus();
+  if (absl::IsNotFound(keeps.status())) {
+    return NotFound("the dead letter topic {} does not exist", topic);
+  }
   if (!keeps.ok()) {
     return Unavailable("cannot check whether {} keeps dead letters: {}", topic,
                        sluice::Message(keeps.status()));

@@ -21,8 +21,8 @@ using LogFunction = std::function<void(std::string_view)>;
 Status SubscribeToDeadLetters(Broker& broker, const std::string& topic, const LogFunction& log);
 
 /// Checks the topic, and subscribes to it if that is necessary and `may_subscribe` is true.
-/// Errors: FAILED_PRECONDITION if the topic would discard dead letters. Any other error means that
-/// the topic could not be checked.
+/// Errors: FAILED_PRECONDITION if the topic would discard dead letters; NOT_FOUND. Any other error
+/// means that the topic could not be checked.
 Status KeepDeadLetters(Broker& broker, const std::string& topic, bool may_subscribe,
                        const LogFunction& log);
 

@@ -97,6 +97,12 @@ bool Settler::IsLastAttempt(const Message& message) const {
   return policy.is_known && message.attempt() == policy.max_attempts;
 }
 
+// Sluice goes on delivering a message that its dead letter topic would not keep. Google moves it.
+bool Settler::BecomesDeadLetter(const Message& message, bool is_refused) const {
+  return IsLastAttempt(message) &&
+         (context_.broker->is_google() || (!is_refused && Policy().obstacle.empty()));
+}
+
 // A service that moves a message to the dead letter topic need not redeliver those behind it.
 LaterMessages Settler::LaterMessagesFor(int attempt) const {
   // On Sluice, an operator may remove the message during its backoff, and its return then withdraws
@@ -209,14 +215,15 @@ void Settler::Retry(Job& job, std::size_t index, Failure failure) {
     delay = backoff_.AfterFailure(message, std::max(settings_.backoff, failure.backoff_min));
     if (!is_parked && !policy.delays_retries) delay = std::max(delay, outage_delay);
   }
+  const bool is_dead_letter = BecomesDeadLetter(message, failure.is_refused);
   if (failure.is_logged) {
     Log(message, outcome.reason,
-        IsLastAttempt(message)          ? "no attempts left, moving it to " + policy.topic
+        is_dead_letter                  ? "no attempts left, moving it to " + policy.topic
         : is_parked                     ? "retrying after the pause"
         : delay == absl::ZeroDuration() ? "retrying"
                                         : "retrying in " + absl::FormatDuration(delay));
   }
-  Return(job, index, delay, std::move(outcome.then));
+  Return(job, index, delay, std::move(outcome.then), is_dead_letter);
 }
 
 // After its last attempt, the message becomes a dead letter like any other that has failed.
@@ -247,13 +254,14 @@ void Settler::Publish(Job& job, const std::string& topic, pubsub::PubsubMessage 
 void Settler::DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_logged) {
   const Message& message = job.messages[index];
   const auto keep = [this, &job, index](const Outcome& wanted, std::string_view obstacle,
-                                        Duration backoff_min) {
+                                        Duration backoff_min, bool is_refused = false) {
     stats_.Count(HandlerStats::kDeadLetterFailed);
     Retry(job, index,
           {.outcome = RetryAfter(wanted.delay, fmt::format("{}, but {}", wanted.reason, obstacle)),
            .is_logged = true,
            .may_forward = false,
-           .backoff_min = backoff_min});
+           .backoff_min = backoff_min,
+           .is_refused = is_refused});
   };
   const DeadLetterPolicy policy = Policy();
   if (!policy.obstacle.empty()) return keep(outcome, policy.obstacle, absl::ZeroDuration());
@@ -273,7 +281,8 @@ void Settler::DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_l
               return keep(
                   outcome,
                   fmt::format("publishing to {} failed: {}", policy.topic, sluice::Message(status)),
-                  absl::ZeroDuration());
+                  absl::ZeroDuration(),
+                  absl::IsFailedPrecondition(status) || absl::IsNotFound(status));
             }
             if (is_logged) Log(job.messages[index], outcome.reason, "moved to " + policy.topic);
             Acknowledge(job, index, HandlerStats::kDeadLettered, std::move(outcome.then));
@@ -300,6 +309,11 @@ void Settler::Reply(Job& job, std::size_t index, Then then) {
 // --- Settlements ---
 
 void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
+  Return(job, index, delay, std::move(then),
+         BecomesDeadLetter(job.messages[index], /*is_refused=*/false));
+}
+
+void Settler::Return(Job& job, std::size_t index, Duration delay, Then then, bool is_dead_letter) {
   const Message& message = job.messages[index];
   if (delay > settings_.lease_max) {
     stats_.Count(HandlerStats::kDelayRefused);
@@ -315,12 +329,12 @@ void Settler::Return(Job& job, std::size_t index, Duration delay, Then then) {
                                     : LaterMessages::kReturned;
     if (!job.receiver->SuspendKey(job.leases[index], later)) job.returns_key = true;
   }
-  stats_.Count(IsLastAttempt(message)         ? HandlerStats::kDeadLettered
+  stats_.Count(is_dead_letter                 ? HandlerStats::kDeadLettered
                : delay > absl::ZeroDuration() ? HandlerStats::kDelayed
                                               : HandlerStats::kReturned);
   if (settings_.on_disposition) {
     using Kind = Disposition::Kind;
-    const Kind kind = IsLastAttempt(message) ? Kind::kDeadLettered : Kind::kReturned;
+    const Kind kind = is_dead_letter ? Kind::kDeadLettered : Kind::kReturned;
     settings_.on_disposition(message, {.kind = kind, .delay = delay});
   }
   job.receiver->Return(

@@ -74,9 +74,11 @@ class Settler {
     bool is_logged = false;
     bool may_forward = true;  // to the dead letter topic, after the last attempt
     Duration backoff_min = absl::ZeroDuration();
+    bool is_refused = false;  // by the dead letter topic, which is missing or would not keep it
   };
 
   void Retry(Job& job, std::size_t index, Failure failure);
+  void Return(Job& job, std::size_t index, Duration delay, Then then, bool is_dead_letter);
   void Drop(Job& job, std::size_t index, Outcome outcome);
   void DeadLetter(Job& job, std::size_t index, Outcome outcome, bool is_logged);
   void Reply(Job& job, std::size_t index, Then then);
@@ -91,8 +93,10 @@ class Settler {
   Duration ReportFailure(const Message& message, std::string_view reason) const;
   /// Whether the subscription is known to have no dead letter policy.
   [[nodiscard]] bool HasNoPolicy(const Message& message) const;
-  /// Whether the service moves the message to the dead letter topic if it is returned.
   [[nodiscard]] bool IsLastAttempt(const Message& message) const;
+  /// Whether the service moves the message to the dead letter topic if it is returned, as far as we
+  /// can know. `is_refused`: as in Failure.
+  [[nodiscard]] bool BecomesDeadLetter(const Message& message, bool is_refused) const;
   void Log(const Message& message, std::string_view reason, std::string_view consequence) const;
   [[nodiscard]] Receiver::Settled WhenSettled(Then then);
   void RunLater(Then then);

@@ -34,7 +34,8 @@ Status CheckDeadLetterTopic(Broker& broker, ConsumerOptions::Resources resources
   if (policy->topic.empty()) return absl::OkStatus();
   Status kept =
       KeepDeadLetters(broker, policy->topic, resources == ConsumerOptions::Resources::kWrite, log);
-  policy->obstacle = absl::IsFailedPrecondition(kept) ? sluice::Message(kept) : "";
+  const bool is_obstacle = absl::IsFailedPrecondition(kept) || absl::IsNotFound(kept);
+  policy->obstacle = is_obstacle ? sluice::Message(kept) : "";
   return kept;
 }
 
