@@ -117,10 +117,14 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
 void HttpApi::Defer(const std::function<void(const Respond&)>& handle, bool is_exempt,
                     net::HttpResponder responder) {
   const auto shared = std::make_shared<net::HttpResponder>(std::move(responder));
-  const Respond respond = [this, shared](HttpResponse response) {
-    open_.fetch_sub(1);
-    shared->Send(std::move(response));
-  };
+  const auto has_client_left = std::make_shared<std::atomic<bool>>(false);
+  shared->WhenClientLeaves([has_client_left] { *has_client_left = true; });
+  const Respond respond(
+      [this, shared](HttpResponse response) {
+        open_.fetch_sub(1);
+        shared->Send(std::move(response));
+      },
+      has_client_left);
   if (open_.fetch_add(1) < kAdminRequestsOpenMax || is_exempt) return handle(respond);
   respond(ErrorResponse(
       ResourceExhausted("{} admin requests are in flight, the maximum", kAdminRequestsOpenMax)));

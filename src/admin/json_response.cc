@@ -13,6 +13,7 @@
 #include "base/nesting.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "core/error_field.h"
 #include "front/access/refusals.h"
 
 namespace sluice::admin {
@@ -20,11 +21,16 @@ namespace {
 
 using Json = nlohmann::json;
 
-net::HttpResponse HttpError(int http_status, std::string_view name, std::string_view message) {
-  return JsonResponse(http_status, {{"error",
-                                     {{"code", http_status},
-                                      {"message", std::string(message)},
-                                      {"status", std::string(name)}}}});
+net::HttpResponse HttpError(int http_status, std::string_view name, std::string_view message,
+                            const std::string& field = "") {
+  Json error = {
+      {"code", http_status}, {"message", std::string(message)}, {"status", std::string(name)}};
+  if (!field.empty()) {
+    const Json violation = {{"field", field}, {"description", std::string(message)}};
+    error["details"].push_back({{"@type", "type.googleapis.com/google.rpc.BadRequest"},
+                                {"fieldViolations", Json::array({violation})}});
+  }
+  return JsonResponse(http_status, {{"error", std::move(error)}});
 }
 
 Status ReadField(std::string_view name, const Json& value, std::string* field) {
@@ -67,8 +73,11 @@ net::HttpResponse JsonResponse(int http_status, const Json& body) {
 }
 
 net::HttpResponse ErrorResponse(const Status& status) {
+  Status rest = status;
+  std::string field = core::TakeField(&rest);
+  if (field.empty()) field = api::ViolatedField(status);
   net::HttpResponse response = HttpError(api::HttpStatusOf(status.code()),
-                                         api::NameOf(status.code()), api::ClientMessage(status));
+                                         api::NameOf(status.code()), api::ClientMessage(status), field);
   if (absl::IsUnauthenticated(status)) {
     response.headers.push_back(
         {std::string(front::kAuthenticateHeader), std::string(front::kAuthenticateBearer)});
@@ -140,7 +149,8 @@ StatusOr<std::optional<Time>> OptionalTime(std::string_view name,
   // Unlike ParseTime, this keeps nanoseconds and accepts infinite times.
   if (Time time; absl::ParseTime(absl::RFC3339_full, *field, &time, nullptr)) return time;
   const StatusOr<Time> date = ParseTime(*field);
-  if (!date.ok()) return InvalidArgument("{}: {}", name, Message(date.status()));
+  if (!date.ok())
+    return core::WithField(InvalidArgument("{}: {}", name, Message(date.status())), name);
   return *date;
 }
 

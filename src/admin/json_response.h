@@ -7,13 +7,17 @@
 // Threading: the functions are pure, so any thread may call them.
 // Failure: the functions throw none of the JSON library's exceptions.
 
+#include <atomic>
+#include <concepts>
 #include <cstddef>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -32,7 +36,24 @@ inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
 /// are copied and printed recursively.
 inline constexpr int kAdminBodyDepthMax = 32;
 
-using Respond = std::function<void(net::HttpResponse)>;
+/// Sends the response to a request. Call it exactly once, even if the client has left.
+class Respond {
+ public:
+  template <typename Send>
+    requires(!std::same_as<Send, Respond> && std::invocable<Send&, net::HttpResponse>)
+  // NOLINTNEXTLINE(google-explicit-constructor): it stands in for a function
+  Respond(Send send, std::shared_ptr<const std::atomic<bool>> has_client_left = nullptr)
+      : send_(std::move(send)), has_client_left_(std::move(has_client_left)) {}
+
+  void operator()(net::HttpResponse response) const { send_(std::move(response)); }
+  /// Whether the client has closed its connection, so that a long read can stop. A client that has
+  /// closed only its own direction still gets the response, so a partial result must say so.
+  [[nodiscard]] bool has_client_left() const { return has_client_left_ && *has_client_left_; }
+
+ private:
+  std::function<void(net::HttpResponse)> send_;
+  std::shared_ptr<const std::atomic<bool>> has_client_left_;
+};
 
 [[nodiscard]] net::HttpResponse JsonResponse(int http_status, const nlohmann::json& body);
 template <responses::Response T>

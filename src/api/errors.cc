@@ -141,6 +141,13 @@ void AddFieldViolation(Status* status, std::string_view field, std::string_view 
   SetDetail(status, bad_request);
 }
 
+std::string ViolatedField(const Status& status) {
+  const auto payload = status.GetPayload(TypeUrl<google::rpc::BadRequest>());
+  google::rpc::BadRequest bad_request;
+  if (!payload || !bad_request.ParseFromString(std::string(*payload))) return {};
+  return bad_request.field_violations().empty() ? "" : bad_request.field_violations(0).field();
+}
+
 Status AtField(std::string_view field, Status status) {
   AddFieldViolation(&status, field, ClientMessage(status));
   return status;

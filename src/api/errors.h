@@ -52,6 +52,9 @@ void AddResourceInfo(Status* status, std::string_view type, std::string_view nam
 /// google.rpc.BadRequest: the path of the invalid request field.
 void AddFieldViolation(Status* status, std::string_view field, std::string_view description);
 
+/// Returns the field of the first field violation, or an empty string if there is none.
+[[nodiscard]] std::string ViolatedField(const Status& status);
+
 /// Returns `status` with a field violation added.
 [[nodiscard]] Status AtField(std::string_view field, Status status);
 

@@ -2,6 +2,7 @@ set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_core
   SOURCES
     cold_read.cc
+    error_field.cc
     id_map.cc
     missing_name.cc
     removal.cc
@@ -101,7 +102,6 @@ sluice_library(sluice_core
     tasks/lifecycle/lifecycle.cc
     tasks/lifecycle/purge.cc
     tasks/lifecycle/tombstones.cc
-    tasks/names/error_field.cc
     tasks/names/task_id.cc
     tasks/names/task_lookup.cc
     tasks/state/activity.cc

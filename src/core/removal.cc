@@ -53,6 +53,10 @@ void Removals::Add(RemovalCause cause, std::string_view resource, std::uint64_t 
   removals_.back().count += count;
 }
 
+void Removals::AddRedriven(RemovalCause cause, std::string_view resource, std::uint64_t redriven) {
+  if (redriven > 0) removals_.push_back({cause, std::string(resource), 0, redriven});
+}
+
 std::vector<Removal> Removals::Take() { return std::exchange(removals_, {}); }
 
 }  // namespace sluice::core

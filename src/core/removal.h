@@ -68,6 +68,9 @@ struct Removal {
   RemovalCause cause = RemovalCause::kTaskDeleted;
   std::string resource;  // the full name of a queue, subscription or topic
   std::uint64_t count = 0;
+  /// How many tasks of earlier removals are known to have been redriven. A queue counts these
+  /// itself (core/tasks/state/redrive_count.h), and reports them only when it is deleted.
+  std::uint64_t redriven = 0;
 };
 
 /// Collects removals. Consecutive removals with the same resource and cause become one. Others are
@@ -75,6 +78,8 @@ struct Removal {
 class Removals {
  public:
   void Add(RemovalCause cause, std::string_view resource, std::uint64_t count = 1);
+  /// Adds an entry that removes nothing, and has only Removal::redriven.
+  void AddRedriven(RemovalCause cause, std::string_view resource, std::uint64_t redriven);
   /// Returns the removals since the last call, in the order in which they were added.
   std::vector<Removal> Take();
   /// The sum of all counts so far, which Take does not reset.

@@ -54,8 +54,11 @@ struct Message {
   std::optional<std::vector<FailedPush>> push_failures;
   /// The id that the message has got as a dead letter or from a redrive, if the server remembers.
   std::optional<std::string> new_id;
+  /// If the message is a redriven dead letter, the only subscription that has got it. Only
+  /// messages:tail returns it, and only if the server remembers.
+  std::optional<std::string> redriven_to;
   SLUICE_RESPONSE_FIELDS(message_id, publish_time, ordering_key, data, attributes, failures,
-                         summary, waits, receiver, push_failures, new_id);
+                         summary, waits, receiver, push_failures, new_id, redriven_to);
 };
 
 struct Retention {
@@ -103,6 +106,7 @@ struct DeadLetterPolicy {
   std::string topic;
   std::int64_t delivery_attempts_max = 0;
   std::uint64_t subscriptions = 0;
+  /// The number of dead letters that were sent to this topic since the server started.
   std::uint64_t sent = 0;
   SLUICE_RESPONSE_FIELDS(topic, delivery_attempts_max, subscriptions, sent);
 };
@@ -143,6 +147,8 @@ struct Subscription {
   /// - ONE_AT_A_TIME: a key's next message is delivered when the previous one is done.
   /// - SEVERAL_AT_A_TIME: a subscriber gets a key's messages in order, but without waiting.
   std::optional<std::string> ordering;
+  /// Up to ten subscriptions that are known to have dead letters in this backlog. The overview sets
+  /// it, perhaps to an empty list, for each subscription that may hold dead letters.
   std::optional<std::vector<std::string>> dead_letters_of;
   // The remaining fields are used as in Queue.
   std::optional<std::uint64_t> rank;
@@ -187,7 +193,10 @@ struct MessageGroups {
   std::uint64_t count = 0;
   bool is_complete = false;
   std::vector<MessageGroup> groups;
-  SLUICE_RESPONSE_FIELDS(count, is_complete, groups);
+  /// Pass this to a redrive or a delete, so that it affects only messages that were counted. It is
+  /// missing if there are none.
+  std::optional<std::string> through;
+  SLUICE_RESPONSE_FIELDS(count, is_complete, groups, through);
 };
 
 struct RefusedMessage {

@@ -87,7 +87,11 @@ using LetterCause = std::optional<std::string>;
 using MessageText = std::optional<std::string>;
 /// Lets filter also match text that differs in white space, in the escapes of JSON, or in the case
 /// of letters outside ASCII. Dead letters of tasks then also match by their key or own webhook-id.
+/// Messages also match by attributes that are written as in "region: eu" or "region=eu kind=order".
 using Loose = std::optional<bool>;
+/// Lets the call stop after it has read 10,000 dead letters or 64 MiB of them. A count then has
+/// is_complete set to false, and a page may be short or empty without being the last.
+using PartialLetters = std::optional<bool>;
 /// The id of the message after which the page begins.
 using AfterMessage = std::optional<std::string>;
 
@@ -282,8 +286,9 @@ struct ListDeadLetters {
   std::optional<std::string> view;
   PageSize page_size;
   PageToken page_token;
+  PartialLetters allow_partial;
   SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, loose,
-                         cause, key, view, page_size, page_token);
+                         cause, key, view, page_size, page_token, allow_partial);
 };
 
 /// `dead-letters:groups`
@@ -297,8 +302,9 @@ struct GroupDeadLetters {
   Loose loose;
   LetterCause cause;
   KeyFilter key;
+  PartialLetters allow_partial;
   SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, loose, cause,
-                         key);
+                         key, allow_partial);
 };
 
 /// `dead-letters:redrive` and `dead-letters:delete`
@@ -315,8 +321,14 @@ struct ChangeDeadLetters {
   /// Selects all dead letters of the queue.
   std::optional<bool> all;
   KeyFilter key;
+  /// The value of through from dead-letters:groups. It is a filter that selects only the dead
+  /// letters which that call has read.
+  std::optional<std::string> through;
+  /// Says that you have created corrected tasks in place of the dead letters, so that the overview
+  /// counts them as redriven. Only dead-letters:delete accepts it.
+  std::optional<bool> replaced;
   SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, loose,
-                         cause, all, key);
+                         cause, all, key, through, replaced);
 };
 
 /// `dead-letters:unlock`
@@ -336,7 +348,9 @@ struct PeekMessages {
   PageSize page_size;
   MessageText filter;
   Loose loose;
-  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter, loose);
+  /// Selects the dead letters that came from the subscription with this full name.
+  std::optional<std::string> source;
+  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter, loose, source);
 };
 
 /// `messages:tail`
@@ -371,7 +385,9 @@ struct ChangeMessages {
   std::optional<bool> all;
   /// Leaves out the messages that were published at this time or later.
   std::optional<std::string> published_before;
-  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, loose, all, published_before);
+  /// The value of through from messages:groups. It leaves out what that call has not read.
+  std::optional<std::string> through;
+  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, loose, all, published_before, through);
 };
 
 /// `messages:erase`

@@ -390,12 +390,15 @@ struct Task {
   /// If the task has failed and was redriven under another name, the full name of the latest such
   /// task. Only explain returns it.
   std::optional<std::string> redriven_as;
+  /// True if the task has failed, and was since redriven or created again under its name. Only
+  /// tasks:history returns it, and not in a search.
+  std::optional<bool> redriven;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
                          purged_tasks, webhook_id, request, match, sent_url, no_retry,
-                         own_webhook_id, warnings, redriven_from, redriven_as);
+                         own_webhook_id, warnings, redriven_from, redriven_as, redriven);
 };
 
 /// `tasks:list`
@@ -532,7 +535,7 @@ struct QueueFailure {
 
 struct TroubledKey {
   std::string key;
-  /// BLOCKED, ERRORS or PAUSED, as in keys:list.
+  /// BLOCKED, ERRORS or PAUSED, as in keys:list, or UNRESPONSIVE if its requests hang.
   std::string status;
   SLUICE_RESPONSE_FIELDS(key, status);
 };
@@ -626,7 +629,12 @@ struct DeadLetterGroups {
   /// The number of dead letters that the queue has lost to limits.dead_letters_max or
   /// limits.dead_letter_bytes_max since the server started. It is missing if there are none.
   std::optional<std::uint64_t> dropped;
-  SLUICE_RESPONSE_FIELDS(count, groups, other_count, dropped);
+  /// False if the call has stopped early, so that the counts cover only the oldest dead letters.
+  std::optional<bool> is_complete;
+  /// Pass this to a redrive or a delete, so that it affects only dead letters that were counted. It
+  /// is missing if there are none.
+  std::optional<std::string> through;
+  SLUICE_RESPONSE_FIELDS(count, groups, other_count, dropped, is_complete, through);
 };
 
 struct RedrivenTask {

@@ -13,6 +13,9 @@ void RemovalLog::Record(const core::Removal& removal) {
   bool begins_interval = false;
   {
     const env::MutexLock lock(mutex_);
+    if (const auto loss = losses_.find({removal.cause, removal.resource}); loss != losses_.end())
+      loss->second.removal.redriven += removal.redriven;
+    if (removal.count == 0) return;
     totals_.at(static_cast<std::size_t>(removal.cause)) += removal.count;
     if (!core::DescribeRemoval(removal.cause).is_requested) Remember(removal);
     Subject subject{removal.cause, removal.resource};
@@ -40,9 +43,10 @@ void RemovalLog::Remember(const core::Removal& removal) {
         losses_, {}, [](const auto& entry) { return entry.second.last_time; }));
   }
   Loss& loss = losses_[subject];
-  const std::uint64_t earlier = now - loss.last_time < core::kLossMemory ? loss.removal.count : 0;
-  loss = {removal, now};
-  loss.removal.count += earlier;
+  if (loss.removal.count == 0 || now - loss.last_time >= core::kLossMemory)
+    loss.removal = {removal.cause, removal.resource};
+  loss.removal.count += removal.count;
+  loss.last_time = now;
 }
 
 void RemovalLog::Write(core::Removal removal) {

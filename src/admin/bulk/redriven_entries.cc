@@ -39,17 +39,18 @@ void EraseSuperseded(const engine::HistoryPage& others, engine::HistoryPage* pag
 class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
  public:
   RedriveSearch(const Context& api, engine::HistoryQuery query, engine::HistoryPage page,
-                Respond respond, std::function<void(const FailedEntries&)> then)
+                Respond respond, std::function<void(const FailedEntries&)> then, bool is_for_replay)
       : api_(api),
+        is_for_replay_(is_for_replay),
         query_(std::move(query)),
         result_{.page = std::move(page)},
         respond_(std::move(respond)),
         then_(std::move(then)) {}
 
   void Begin() {
-    core::DeadLetterSelection letters;
+    core::DeadLetterSelection letters{.only_finds_missing = true};
     for (const engine::HistoryRow& row : result_.page.rows) {
-      if (IsReplayable(row)) letters.sequences.push_back(row.entry.sequence);
+      if (IsExamined(row)) letters.sequences.push_back(row.entry.sequence);
     }
     if (letters.sequences.empty()) return then_(result_);
     Submit(Commands(engine::ListDeadLetters{queue(), std::move(letters)}),
@@ -59,8 +60,8 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
  private:
   using Replies = std::vector<engine::Reply>;
 
-  static bool IsReplayable(const engine::HistoryRow& row) {
-    return row.entry.body != nullptr && !row.entry.is_copy();
+  [[nodiscard]] bool IsExamined(const engine::HistoryRow& row) const {
+    return !is_for_replay_ || (row.entry.body != nullptr && !row.entry.is_copy());
   }
   [[nodiscard]] const QueueName& queue() const { return query_.queues.front(); }
 
@@ -71,6 +72,11 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
     // A redrive replaces a generated id, and records that as a copy of both earlier ids.
     std::set<std::string> generated;
     for (const engine::HistoryRow& row : result_.page.rows) {
+      if (!is_for_replay_) {
+        // Without its request, an entry does not tell whether its id was generated.
+        if (without_letter_.contains(row.entry.sequence)) generated.insert(row.entry.task_id);
+        continue;
+      }
       if (row.entry.body == nullptr) continue;
       ids_.insert(FirstCreation(row.entry).first);
       if (!row.entry.body->is_generated_id) continue;
@@ -96,6 +102,7 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
         if (core::IdBeforeMark(copy.task_id) == copy.task_id) ids_.insert(copy.task_id);
       }
     }
+    if (!is_for_replay_) return LookUpLaterTasks();
     Submit(Commands(engine::ReadHistory{{.queues = {queue()},
                                          .task_ids = {ids_.begin(), ids_.end()},
                                          .end = query_.end,
@@ -107,11 +114,19 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
   void OnLatestFailures(const Replies& replies) {
     if (!replies[0].ok()) return respond_(ErrorResponse(replies[0].status()));
     EraseSuperseded(std::get<engine::HistoryPage>(*replies[0]), &result_.page);
+    LookUpLaterTasks();
+  }
+
+  void LookUpLaterTasks() {
     std::vector<engine::Command> lookups;
     for (const engine::HistoryRow& row : result_.page.rows) {
       if (!without_letter_.contains(row.entry.sequence)) continue;
       std::vector<std::string>& later = later_ids_[row.entry.task_id];
-      if (!row.entry.body->is_generated_id) later = {row.entry.task_id};
+      if (row.entry.body == nullptr) {
+        later.push_back(row.entry.task_id);
+      } else if (!row.entry.body->is_generated_id) {
+        later = {row.entry.task_id};
+      }
       for (const std::string& id : later) {
         names_.push_back(id);
         lookups.emplace_back(engine::GetTask{{queue(), id}});
@@ -146,8 +161,7 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
              std::ranges::any_of(later_ids_[row.entry.task_id], is_later);
     });
     for (const engine::HistoryRow& row : result_.page.rows) {
-      if (IsReplayable(row) && !without_letter_.contains(row.entry.sequence))
-        ++result_.dead_letters;
+      if (IsExamined(row) && !without_letter_.contains(row.entry.sequence)) ++result_.dead_letters;
     }
     then_(result_);
   }
@@ -159,11 +173,12 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
   }
 
   const Context& api_;
+  const bool is_for_replay_;  // otherwise, all rows count, and none supersedes another
   const engine::HistoryQuery query_;
   FailedEntries result_;
   const Respond respond_;
   const std::function<void(const FailedEntries&)> then_;
-  std::set<core::Sequence> without_letter_;  // of replayable rows
+  std::set<core::Sequence> without_letter_;  // of examined rows
   std::set<std::string> ids_;                // all that the tasks of the page have had
   std::vector<std::string> searched_ids_;    // in the order of the replies to OnCopies
   /// For the id of a failed task, the ids that a redrive or an edit of it would have.
@@ -177,7 +192,29 @@ class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
 void LeaveOutRedriven(const Context& api, const engine::HistoryQuery& query,
                       engine::HistoryPage page, const Respond& respond,
                       std::function<void(const FailedEntries&)> then) {
-  std::make_shared<RedriveSearch>(api, query, std::move(page), respond, std::move(then))->Begin();
+  std::make_shared<RedriveSearch>(api, query, std::move(page), respond, std::move(then),
+                                  /*is_for_replay=*/true)
+      ->Begin();
+}
+
+void FindRedriven(const Context& api, const QueueName& queue, const engine::HistoryPage& page,
+                  const Respond& respond,
+                  std::function<void(const std::set<engine::HistoryNumber>&)> then) {
+  engine::HistoryPage failed;
+  std::set<engine::HistoryNumber> numbers;
+  for (const engine::HistoryRow& row : page.rows) {
+    if (row.entry.end != core::TaskEnd::kExhausted && row.entry.end != core::TaskEnd::kExpired)
+      continue;
+    failed.rows.push_back(row);
+    numbers.insert(row.number);
+  }
+  auto finish = [numbers, then = std::move(then)](const FailedEntries& left) mutable {
+    for (const engine::HistoryRow& row : left.page.rows) numbers.erase(row.number);
+    then(numbers);
+  };
+  std::make_shared<RedriveSearch>(api, engine::HistoryQuery{.queues = {queue}}, std::move(failed),
+                                  respond, std::move(finish), /*is_for_replay=*/false)
+      ->Begin();
 }
 
 }  // namespace sluice::admin::handlers

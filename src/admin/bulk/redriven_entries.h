@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 
 #include "admin/bulk/bulk_handlers.h"
 #include "engine/history_query.h"
@@ -36,5 +37,10 @@ struct FailedEntries {
 void LeaveOutRedriven(const Context& api, const engine::HistoryQuery& query,
                       engine::HistoryPage page, const Respond& respond,
                       std::function<void(const FailedEntries&)> then);
+
+/// Finds the same rows in any page of the history of `queue`, also if they lack their request.
+void FindRedriven(const Context& api, const QueueName& queue, const engine::HistoryPage& page,
+                  const Respond& respond,
+                  std::function<void(const std::set<engine::HistoryNumber>&)> then);
 
 }  // namespace sluice::admin::handlers

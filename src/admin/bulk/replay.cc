@@ -11,6 +11,7 @@
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
 #include "base/text.h"
+#include "core/error_field.h"
 #include "responses/tasks.h"
 
 namespace sluice::admin::handlers {
@@ -34,8 +35,10 @@ StatusOr<ReplayRequest> CheckReplayRequest(const requests::ReplayTasks& fields) 
   request.replay_id = fields.replay_id;
   if (request.replay_id.size() > kReplayIdBytesMax ||
       !TaskName::Parse(request.queue.ToString() + "/tasks/" + request.replay_id).ok()) {
-    return InvalidArgument("replay_id: must have 1 to {} letters, digits, hyphens or underscores",
-                           kReplayIdBytesMax);
+    return core::WithField(
+        InvalidArgument("replay_id: must have 1 to {} letters, digits, hyphens or underscores",
+                        kReplayIdBytesMax),
+        "replay_id");
   }
   SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIds(fields.ids));
   for (const std::string& id : ids) {

@@ -38,15 +38,18 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
   void Begin() { Scan(request_.selection, &LetterGrouping::Count, &LetterGrouping::ReadExamples); }
 
  private:
-  void Count(const core::DeadLetter& letter) {
-    if (!request_.Selects(letter)) return;
+  bool Count(const core::DeadLetter& letter) {
+    if (!budget_.Take(letter)) return false;
+    if (!request_.Selects(letter)) return true;
     ++count_;
+    counted_.Add(letter);
     const std::string cause = FailureOf(letter).CauseKey(request_.responses);
-    if (groups_.size() >= kCausesCountedMax && !groups_.contains(cause)) return;
+    if (groups_.size() >= kCausesCountedMax && !groups_.contains(cause)) return true;
     CauseGroup& group = groups_[cause];
     if (group.count++ == 0) group.first_end_time = letter.end_time;
     group.last_end_time = letter.end_time;
     group.example = letter.task.body->sequence;
+    return true;
   }
 
   void ReadExamples() {
@@ -65,7 +68,7 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
   }
 
   /// A group whose example was redriven or deleted meanwhile gets no row.
-  void AddRow(const core::DeadLetter& example) {
+  bool AddRow(const core::DeadLetter& example) {
     const AttemptFailure failure = FailureOf(example);
     const std::string cause = failure.CauseKey(request_.responses);
     const CauseGroup& group = groups_[cause];
@@ -80,26 +83,26 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
     if (failure.http_status != 0) row.http_status = failure.http_status;
     rows_.push_back(std::move(row));
     shown_count_ += group.count;
+    return true;
   }
 
   void Finish() {
     responses::DeadLetterGroups result{.count = count_, .groups = std::move(rows_)};
     if (shown_count_ < count_) result.other_count = count_ - shown_count_;
     if (dropped_ > 0) result.dropped = dropped_;
+    result.is_complete = !budget_.is_spent();
+    if (count_ > 0) result.through = counted_.ToToken();
     respond_(OkResponse(result));
   }
 
   void Scan(core::DeadLetterSelection selection,
-            void (LetterGrouping::*visit)(const core::DeadLetter&),
+            bool (LetterGrouping::*visit)(const core::DeadLetter&),
             void (LetterGrouping::*next)()) {
     selection.count_max = kLettersPerScanStep;
     const auto self = shared_from_this();
     ScanDeadLetters(
         {request_.queue, std::move(selection)}, engine_, worker_,
-        [self, visit](const core::DeadLetter& letter) {
-          (*self.*visit)(letter);
-          return true;
-        },
+        [self, visit](const core::DeadLetter& letter) { return (*self.*visit)(letter); },
         [self, next](const Status& status, std::uint64_t dropped) {
           self->dropped_ = dropped;
           if (!status.ok()) return self->respond_(ErrorResponse(status));
@@ -111,6 +114,8 @@ class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
   engine::Engine& engine_;
   env::Executor& worker_;
   const Respond respond_;
+  ScanBudget budget_{request_.allows_partial, respond_};
+  ReadLetters counted_;
   absl::flat_hash_map<std::string, CauseGroup> groups_;  // by cause
   std::uint64_t count_ = 0;
   std::uint64_t dropped_ = 0;

@@ -121,6 +121,22 @@ Status CheckIdsAreAlone(const DeadLetterRequest& request, bool has_page) {
   return InvalidArgument("ids: cannot be combined with a filter or paging");
 }
 
+Status ReadThrough(std::string_view token, DeadLetterRequest* request) {
+  const std::size_t mark = token.rfind('_');
+  const auto sequence_max = ParseNumber<core::Sequence>(token.substr(mark + 1));
+  const StatusOr<core::DeadLetterCursor> last = mark == std::string_view::npos || mark == 0
+                                                    ? absl::InvalidArgumentError("")
+                                                    : ParseDeadLetterCursor(token.substr(0, mark));
+  if (!last.ok() || !sequence_max)
+    return InvalidArgument("through: \"{}\" was not issued by dead-letters:groups", token);
+  request->through = {*last, *sequence_max};
+  // So that the engine reads no further.
+  std::optional<Time>& before = request->selection.ended_before;
+  before =
+      std::min(before.value_or(absl::InfiniteFuture()), last->end_time + absl::Microseconds(1));
+  return {};
+}
+
 Status ParseLetterListing(std::string_view body, DeadLetterRequest* request) {
   requests::ListDeadLetters fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
@@ -128,12 +144,14 @@ Status ParseLetterListing(std::string_view body, DeadLetterRequest* request) {
   SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
   SLUICE_RETURN_IF_ERROR(
       CheckIdsAreAlone(*request, fields.page_size.is_set() || fields.page_token));
+  request->allows_partial = fields.allow_partial.value_or(false);
   return ReadPage(fields, request);
 }
 
 Status ParseLetterGrouping(std::string_view body, DeadLetterRequest* request) {
   requests::GroupDeadLetters fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  request->allows_partial = fields.allow_partial.value_or(false);
   return ReadFilters(fields, request);
 }
 
@@ -142,6 +160,10 @@ Status ParseLetterChange(std::string_view body, DeadLetterRequest* request) {
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_RETURN_IF_ERROR(ReadFilters(fields, request));
   SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
+  if (fields.through) SLUICE_RETURN_IF_ERROR(ReadThrough(*fields.through, request));
+  if (fields.replaced && request->verb != Verb::kDelete)
+    return InvalidArgument("replaced: only dead-letters:delete accepts it");
+  request->selection.are_replaced = fields.replaced.value_or(false);
   SLUICE_RETURN_IF_ERROR(CheckIdsAreAlone(*request, /*has_page=*/false));
   if (fields.key == "") return InvalidArgument("key: the key is empty; omit it to select all keys");
   if (fields.all.value_or(false) == (HasLetterFilter(*request) || fields.ids.is_set())) {
@@ -175,8 +197,24 @@ bool LetterHasText(const core::DeadLetter& letter, const TextFilter& filter,
 
 }  // namespace
 
+void ReadLetters::Add(const core::DeadLetter& letter) {
+  last = {letter.end_time, letter.task.body->sequence};
+  sequence_max = std::max(sequence_max, last.sequence);
+}
+
+bool ReadLetters::Contains(const core::DeadLetter& letter) const {
+  const core::Sequence sequence = letter.task.body->sequence;
+  return sequence <= sequence_max && std::pair(ToMicros(letter.end_time), sequence) <=
+                                         std::pair(ToMicros(last.end_time), last.sequence);
+}
+
+std::string ReadLetters::ToToken() const {
+  return fmt::format("{}_{}", PageTokenOf(last), sequence_max);
+}
+
 bool DeadLetterRequest::Selects(const core::DeadLetter& letter) const {
-  return (tasks.empty() || tasks.contains(letter.task.body->task_id)) &&
+  return (!through || through->Contains(letter)) &&
+         (tasks.empty() || tasks.contains(letter.task.body->task_id)) &&
          (cause.empty() || FailureOf(letter).CauseKey(responses) == cause) &&
          LetterHasText(letter, filter, responses);
 }

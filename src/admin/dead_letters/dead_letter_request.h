@@ -6,6 +6,7 @@
 // Threading: these are plain values, which any thread may use.
 
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,6 +24,18 @@ inline constexpr std::size_t kDeadLettersPageMax = 1000;
 /// The maximum number of dead letter ids or task ids in one request.
 inline constexpr std::size_t kDeadLetterIdsMax = 1000;
 
+/// The dead letters that a count has read. It reads them in the order of their end times.
+struct ReadLetters {
+  core::DeadLetterCursor last;
+  /// A count skips the tasks that were created after it began, even if they end before `last`.
+  core::Sequence sequence_max = 0;
+
+  void Add(const core::DeadLetter& letter);
+  [[nodiscard]] bool Contains(const core::DeadLetter& letter) const;
+  /// The value of the field `through`.
+  [[nodiscard]] std::string ToToken() const;
+};
+
 struct DeadLetterRequest {
   enum class Verb { kList, kRedrive, kDelete, kGroups };
   Verb verb = Verb::kList;
@@ -37,12 +50,14 @@ struct DeadLetterRequest {
   /// Selects only dead letters that failed for this cause. The value is a hash from
   /// AttemptFailure::CauseKey. If it is empty, any cause matches.
   std::string cause;
+  std::optional<ReadLetters> through;
+  bool allows_partial = false;  // see ScanBudget
   ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Whether the request has criteria that the engine does not apply. If so, the caller must pass
   /// each dead letter from the engine to Selects.
   [[nodiscard]] bool selects_by_content() const {
-    return !tasks.empty() || !filter.empty() || !cause.empty();
+    return !tasks.empty() || !filter.empty() || !cause.empty() || through.has_value();
   }
   [[nodiscard]] bool Selects(const core::DeadLetter& letter) const;
 };

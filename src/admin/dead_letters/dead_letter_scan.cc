@@ -37,6 +37,15 @@ void ContinueScan(const std::shared_ptr<LetterScan>& scan) {
 
 }  // namespace
 
+bool ScanBudget::Take(const core::DeadLetter& letter) {
+  is_spent_ =
+      (allows_partial_ && (count_ >= kPartialScanLettersMax || bytes_ >= kPartialScanBytesMax)) ||
+      (count_ > kLettersPerScanStep && respond_.has_client_left());
+  ++count_;
+  bytes_ += letter.task.body->request.body.size();
+  return !is_spent_;
+}
+
 void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
                      std::function<bool(const core::DeadLetter&)> visit, ScanDone done) {
   ContinueScan(std::make_shared<LetterScan>(

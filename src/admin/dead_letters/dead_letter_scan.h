@@ -14,7 +14,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <utility>
 
+#include "admin/json_response.h"
 #include "core/tasks/model.h"
 #include "engine/engine.h"
 #include "env/executor.h"
@@ -23,6 +25,29 @@
 namespace sluice::admin {
 
 inline constexpr std::size_t kLettersPerScanStep = 256;
+
+/// What a request with `allow_partial` reads at most.
+inline constexpr std::size_t kPartialScanLettersMax = 10'000;
+inline constexpr std::size_t kPartialScanBytesMax = std::size_t{64} << 20;
+
+/// Decides when the scan for a list or a count stops early: at the limits above, or because its
+/// client has left.
+class ScanBudget {
+ public:
+  ScanBudget(bool allows_partial, Respond respond)
+      : allows_partial_(allows_partial), respond_(std::move(respond)) {}
+
+  /// Returns false if the scan must stop before `letter`. It always allows the first one.
+  bool Take(const core::DeadLetter& letter);
+  [[nodiscard]] bool is_spent() const { return is_spent_; }
+
+ private:
+  bool allows_partial_;
+  Respond respond_;
+  std::size_t count_ = 0;
+  std::size_t bytes_ = 0;
+  bool is_spent_ = false;
+};
 
 /// Receives the outcome, and how many dead letters the queue has lost to a limit.
 using ScanDone = std::function<void(const Status&, std::uint64_t dropped)>;

@@ -68,20 +68,24 @@ class MissingLetters {
 
 class LetterPage {
  public:
-  explicit LetterPage(DeadLetterRequest request)
-      : request_(std::move(request)), missing_(request_) {}
+  LetterPage(DeadLetterRequest request, const Respond& respond)
+      : request_(std::move(request)),
+        missing_(request_),
+        budget_(request_.allows_partial, respond) {}
 
   /// False if `letter` belongs to the next page.
   bool Add(const core::DeadLetter& letter) {
-    if (!request_.Selects(letter)) return true;
+    const bool is_selected = request_.Selects(letter);
     const bool is_full =
         rows_.size() >= request_.selection.count_max || bytes_ >= kLetterPageBytesMax;
-    has_more_ = is_full && request_.selection.sequences.empty();
+    has_more_ =
+        request_.selection.sequences.empty() && ((is_selected && is_full) || !budget_.Take(letter));
     if (has_more_) return false;
+    last_ = {letter.end_time, letter.task.body->sequence};
+    if (!is_selected) return true;
     rows_.push_back(
         DeadLetterResponse(request_.queue, letter, request_.is_full, request_.responses));
     bytes_ += SerializeJsonLossy(responses::ToJson(rows_.back())).size();
-    last_ = {letter.end_time, letter.task.body->sequence};
     missing_.Found(letter.task.body->sequence);
     missing_.Found(letter.task.body->task_id);
     return true;
@@ -99,6 +103,7 @@ class LetterPage {
  private:
   const DeadLetterRequest request_;
   MissingLetters missing_;
+  ScanBudget budget_;
   std::vector<responses::DeadLetter> rows_;
   std::size_t bytes_ = 0;
   core::DeadLetterCursor last_;
@@ -112,7 +117,7 @@ void ListLetters(DeadLetterRequest request, engine::Engine& engine, env::Executo
   first.selection.count_max = request.selects_by_content()
                                   ? kLettersPerScanStep
                                   : std::min(kLettersPerScanStep, request.selection.count_max + 1);
-  const auto page = std::make_shared<LetterPage>(std::move(request));
+  const auto page = std::make_shared<LetterPage>(std::move(request), respond);
   ScanDeadLetters(
       std::move(first), engine, worker,
       [page](const core::DeadLetter& letter) { return page->Add(letter); },
@@ -150,7 +155,7 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
  private:
   void OnRead(const core::DeadLetterStep& step) {
     Advance(step);
-    core::DeadLetterSelection chosen;
+    core::DeadLetterSelection chosen{.are_replaced = request_.selection.are_replaced};
     for (const core::DeadLetter& letter : step.letters) {
       if (!request_.Selects(letter)) continue;
       chosen.sequences.push_back(letter.task.body->sequence);

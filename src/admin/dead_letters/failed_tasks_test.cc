@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include <atomic>
 #include "admin/dead_letters/dead_letter_groups.h"
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/dead_letters/dead_letters.h"
@@ -76,7 +77,8 @@ class FailedTasks : public ::testing::Test {
   }
 
   Respond Keep() {
-    return [this](const net::HttpResponse& sent) { response_ = Json::parse(sent.body); };
+    return {[this](const net::HttpResponse& sent) { response_ = Json::parse(sent.body); },
+            has_client_left_};
   }
   Json Letters(std::string_view verb, Json body = Json::object()) {
     body["queue"] = TestQueue("q").ToString();
@@ -112,7 +114,48 @@ class FailedTasks : public ::testing::Test {
   env::InlineExecutor inline_;
   ResponseAccess access_ = ResponseAccess::kAllowed;
   Json response_;
+  std::shared_ptr<std::atomic<bool>> has_client_left_ = std::make_shared<std::atomic<bool>>(false);
 };
+
+TEST_F(FailedTasks, APartialCountStopsAtItsLimitAndAnActionCoversOnlyWhatItCounted) {
+  // Large bodies reach the limit with few tasks.
+  constexpr std::size_t kBodyBytes = std::size_t{1} << 20;
+  constexpr std::size_t kCounted = kPartialScanBytesMax / kBodyBytes;
+  for (std::size_t i = 0; i < kCounted + 2; ++i) {
+    core::NewTask task;
+    task.request.url = "http://target.example/hook";
+    task.request.body.assign(kBodyBytes, 'x');
+    ASSERT_TRUE(world().CreateTask("q", std::move(task)).ok());
+    FinishNext(i == kCounted + 1 ? 410 : 400);
+  }
+  const Json all = Letters("groups");
+  EXPECT_EQ(all["is_complete"], true);
+  const Json part = Letters("groups", {{"allow_partial", true}});
+  EXPECT_EQ(part["is_complete"], false);
+  EXPECT_EQ(part["count"], kCounted);
+
+  Json rare = {{"cause", all["groups"][1]["cause"]}, {"allow_partial", true}};
+  const Json first_page = Letters("list", rare);
+  EXPECT_THAT(first_page["dead_letters"], IsEmpty());
+  rare["page_token"] = first_page["next_page_token"];
+  EXPECT_EQ(Letters("list", rare)["dead_letters"].size(), 1u);
+
+  EXPECT_EQ(Letters("delete", {{"through", part["through"]}})["deleted"], kCounted);
+  EXPECT_EQ(Letters("groups")["count"], 2);
+  for (const char* through : {"", "7", "_7", "1.2_", "x_7"}) {
+    const Json request = {{"queue", TestQueue("q").ToString()}, {"through", through}};
+    EXPECT_FALSE(ParseDeadLetterRequest("delete", request.dump()).ok()) << through;
+  }
+}
+
+TEST_F(FailedTasks, AScanStopsWhenItsClientHasLeftButADeleteGoesOn) {
+  constexpr std::size_t kLetters = kLettersPerScanStep + 5;
+  for (std::size_t i = 0; i < kLetters; ++i) Attempt(std::to_string(i), 400);
+  *has_client_left_ = true;
+  EXPECT_EQ(Letters("groups")["is_complete"], false);
+  EXPECT_TRUE(Letters("list", {{"filter", "nowhere"}}).contains("next_page_token"));
+  EXPECT_EQ(Letters("delete", {{"filter", "payload"}})["deleted"], kLetters);
+}
 
 TEST_F(FailedTasks, ATaskIsFoundByItsNameInEveryState) {
   SetMaxAttempts(2);

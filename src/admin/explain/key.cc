@@ -5,6 +5,8 @@
 
 #include <vector>
 
+#include <cmath>
+#include <utility>
 #include "admin/explain/task.h"
 #include "base/error_texts.h"
 #include "base/value_text.h"
@@ -14,11 +16,16 @@ namespace {
 
 constexpr std::size_t kFailingKeysInSummary = 3;
 
-/// As it is written in a setting, with the shortest unit that gives at least one.
+/// As it is written in a setting. Only the rate per second is stored, so this takes the shortest
+/// unit that gives a round number of at least one.
 std::string KeyRateText(double rate) {
-  if (rate >= 1) return fmt::format("{:.10g}/s", rate);
-  return rate * 60 >= 1 ? fmt::format("{:.10g}/m", rate * 60)
-                        : fmt::format("{:.10g}/h", rate * 3600);
+  constexpr std::pair<double, char> kUnits[] = {{1, 's'}, {60, 'm'}, {3600, 'h'}};
+  for (const auto& [seconds, unit] : kUnits) {
+    const double count = rate * seconds;
+    const bool is_round = std::abs(count * 100 - std::round(count * 100)) < 1e-6;
+    if (count > 1 - 1e-9 && is_round) return fmt::format("{:.10g}/{}", count, unit);
+  }
+  return rate >= 1 ? fmt::format("{:.10g}/s", rate) : fmt::format("{:.10g}/h", rate * 3600);
 }
 
 responses::KeySettings KeySettingsResponse(const core::KeySettings& settings) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +15,9 @@
 
 namespace sluice::admin {
 namespace {
+
+// After a restart, a few excluded messages say nothing about a filter.
+constexpr std::uint64_t kUnmatchedMessagesReportedMin = 100;
 
 void AddCauseWarning(std::string_view reason, const std::string& text,
                      responses::Subscription* explanation) {
@@ -72,6 +76,23 @@ void AddBlockingMessage(const core::FailingMessage& blocking, bool may_peek,
                   explanation);
 }
 
+std::string DescribeHeldKey(const core::HeldKey& held, bool may_peek) {
+  const core::FailingMessage& message = held.message;
+  const std::string key =
+      may_peek ? fmt::format("ordering key \"{}\"", message.ordering_key) : "its ordering key";
+  if (held.removed != 0) {
+    return fmt::format(
+        "message {} was removed while a subscriber held it, and message {} of {} is not "
+        "acknowledged yet; subscribers are not told of a removal, so `sluice consume` continues "
+        "with the key when the backoff of the removed message ends, or when you restart it",
+        held.removed, message.id, key);
+  }
+  return fmt::format(
+      "a subscriber has held message {} since {} or longer, which holds up at least {} of {}; "
+      "either its handler is slow, or it has failed and the subscriber is waiting out a backoff",
+      message.id, TimeText(held.since), Counted(message.blocked, "message"), key);
+}
+
 std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
   std::string text =
       fmt::format("its filter, {}, matches no message: {} checked so far and dropped",
@@ -100,8 +121,24 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
   }
   if (troubles.has_failing_message) AddFailingMessage(e, access.may_peek, explanation);
   if (e.blocking) AddBlockingMessage(*e.blocking, access.may_peek, explanation);
+  if (e.held_key && !e.blocking)
+    AddCauseWarning("KEY_HELD", DescribeHeldKey(*e.held_key, access.may_peek), explanation);
+  if (troubles.makes_dead_letters) {
+    AddCauseWarning(
+        "MOSTLY_DEAD_LETTERS",
+        fmt::format("{} of the last {} messages became dead letters, all within the "
+                    "last ten minutes",
+                    e.recent.dead_letters, std::max(e.recent.ended, e.recent.dead_letters)),
+        explanation);
+  }
   if (e.filter.drops_all()) {
     AddCauseWarning("FILTER_DROPS_ALL", DescribeDroppingFilter(e, access.may_peek), explanation);
+  } else if (!e.filter.has_matched && e.filter.dropped >= kUnmatchedMessagesReportedMin) {
+    AddCauseWarning("FILTER_NO_RECENT_MATCH",
+                    fmt::format("its filter, {}, has excluded all {} messages that it has checked "
+                                "since the server started; it may have matched earlier ones",
+                                e.resource.config.filter, e.filter.dropped),
+                    explanation);
   }
   // Only until the first message arrives: from then on it no longer explains an empty backlog.
   if (e.earlier_messages > 0 && e.earlier_messages == e.stats.published && e.stats.backlog == 0) {

@@ -64,6 +64,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "BEHIND";
     case MessageReason::kBeforeSubscription:
       return "BEFORE_SUBSCRIPTION";
+    case MessageReason::kRedrivenToOther:
+      return "REDRIVEN_TO_OTHER";
   }
   return "UNKNOWN";
 }
@@ -112,8 +114,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kReading:
       return "it is being read from disk";
     case MessageReason::kDone:
-      return "it was acknowledged, deleted, skipped with `sluice subscriptions seek`, or published "
-             "before the subscription was created";
+      return "it was acknowledged, deleted, skipped with `sluice subscriptions seek`, redriven to "
+             "another subscription, or published before the subscription was created";
     case MessageReason::kFiltered:
       return "the subscription's filter excludes it";
     case MessageReason::kDeadLettered:
@@ -124,8 +126,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
           "it was redriven, and is now message {} of the subscription in which it had failed",
           wait.other);
     case MessageReason::kNotStored:
-      return "it was acknowledged, deleted, filtered out or published before the subscription was "
-             "created, or it expired; it is no longer stored";
+      return "it was acknowledged, deleted, filtered out, redriven to another subscription or "
+             "published before the subscription was created, or it expired; it is no longer stored";
     case MessageReason::kExpired:
       return "it is older than the subscription's retention period and is about to be deleted";
     case MessageReason::kLeased:
@@ -149,6 +151,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
              "space";
     case MessageReason::kBehind:
       return "it is behind " + Counted(wait.other, "unacknowledged message");
+    case MessageReason::kRedrivenToOther:
+      return "it is a dead letter of another subscription, and was redriven only to that one";
     case MessageReason::kBeforeSubscription:
       return fmt::format(
           "it was published before the subscription was created{}; a subscription receives only "

@@ -186,7 +186,7 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
     result.dead_letters = {.topic = policy->topic.ToString(),
                            .delivery_attempts_max = policy->delivery_attempts_max,
                            .subscriptions = e.dead_letter_subscriptions,
-                           .sent = stats.dead_lettered};
+                           .sent = e.dead_letters_sent};
   }
   if (!e.push_failures.empty()) {
     result.push_failures = FailedPushesOf(e.push_failures, access.responses);

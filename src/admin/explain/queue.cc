@@ -34,7 +34,7 @@ using Reason = core::Wait::Reason;
 // Tokens that accrued within this time are about to be used: they do not end the rate limit.
 constexpr double kDispatchLagSeconds = 0.05;
 // In the order of core::KeyTrouble.
-constexpr std::string_view kKeyTroubles = "BLOCKED|ERRORS|PAUSED";
+constexpr std::string_view kKeyTroubles = "BLOCKED|ERRORS|UNRESPONSIVE|PAUSED";
 
 /// When the queue has a token; nothing while its target stops it.
 std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {

@@ -53,8 +53,10 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
 
 QueueStatus StatusOfSubscription(const core::SubscriptionTroubles& troubles) {
   if (troubles.is_detached) return QueueStatus::kPaused;
-  if (troubles.has_failing_message || troubles.are_pushes_failing || troubles.is_damaged)
+  if (troubles.has_failing_message || troubles.are_pushes_failing || troubles.is_damaged ||
+      troubles.makes_dead_letters)
     return QueueStatus::kFailing;
+  if (troubles.is_topic_deleted) return QueueStatus::kNoTopic;
   return troubles.is_at_limit ? QueueStatus::kThrottled : QueueStatus::kHealthy;
 }
 
@@ -70,6 +72,8 @@ std::string_view NameOf(QueueStatus status) {
       return "STALLED";
     case QueueStatus::kPaused:
       return "PAUSED";
+    case QueueStatus::kNoTopic:
+      return "NO_TOPIC";
   }
   return "UNKNOWN";
 }

@@ -28,13 +28,21 @@ inline constexpr Duration kFailureCountsWithTasksFor = absl::Hours(2);
 inline constexpr std::uint64_t kFewExhaustedMax = 100;
 inline constexpr std::uint64_t kSuccessesPerExhaustedMin = 10;
 
-/// The values are ordered from most to least urgent, except that kStalled is as urgent as kFailing.
-/// Do not renumber them, because shards that run different releases exchange the numbers.
-enum class QueueStatus : std::uint8_t { kFailing, kThrottled, kPaused, kHealthy, kStalled };
+/// The values are ordered from most to least urgent, except that kStalled is as urgent as kFailing,
+/// and kNoTopic as kThrottled. Do not renumber them, because shards that run different releases
+/// exchange the numbers.
+enum class QueueStatus : std::uint8_t {
+  kFailing,
+  kThrottled,
+  kPaused,
+  kHealthy,
+  kStalled,
+  kNoTopic
+};
 
 [[nodiscard]] QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
                                         Time now);
-/// Subscriptions have the statuses of queues, except for kStalled.
+/// Subscriptions have the statuses of queues, except for kStalled, and also kNoTopic.
 [[nodiscard]] QueueStatus StatusOfSubscription(const core::SubscriptionTroubles& troubles);
 /// Whether throttling has lowered the rate of the queue or of all its active keys, even if this
 /// delays no task at present.

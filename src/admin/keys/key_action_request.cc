@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "base/url_host.h"
 #include "base/value_text.h"
+#include "core/error_field.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
 
@@ -113,7 +114,7 @@ StatusOr<core::KeyPatch> ParseKeyPatch(const requests::UpdateKey& fields) {
     const std::string text = value.is_number() ? SerializeJson(value) : TextOrEmpty(*values[i]);
     if (text.empty())
       return InvalidArgument("{}: the value is missing; use clear to remove a setting", name);
-    SLUICE_RETURN_IF_ERROR(SetKeySetting(name, text, &patch));
+    SLUICE_RETURN_IF_ERROR(core::WithField(SetKeySetting(name, text, &patch), name));
   }
   if (is_empty)
     return InvalidArgument("name a setting to change: url, sign, rate, burst or concurrency");
@@ -125,7 +126,7 @@ template <typename Fields>
 Status ParseKeyFields(std::string_view body, Fields* fields, KeyActionRequest* request) {
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, fields));
   SLUICE_ASSIGN_OR_RETURN(request->name.queue, QueueName::Parse(fields->queue));
-  SLUICE_RETURN_IF_ERROR(core::CheckKey("key", fields->key));
+  SLUICE_RETURN_IF_ERROR(core::WithField(core::CheckKey("key", fields->key), "key"));
   request->name.key = fields->key;
   const std::string token = fields->page_token.value_or("");
   if (token.empty()) return {};
@@ -162,7 +163,8 @@ StatusOr<KeyActionRequest> KeyActionRequest::Parse(std::string_view verb, std::s
     requests::UpdateKey fields;
     SLUICE_RETURN_IF_ERROR(ParseKeyFields(body, &fields, &request));
     SLUICE_ASSIGN_OR_RETURN(patch, ParseKeyPatch(fields));
-    if (!patch.url.value_or("").empty()) SLUICE_RETURN_IF_ERROR(CheckKeyUrl(*patch.url, policy));
+    if (!patch.url.value_or("").empty())
+      SLUICE_RETURN_IF_ERROR(core::WithField(CheckKeyUrl(*patch.url, policy), "url"));
     return request;
   }
   requests::ActOnKey fields;

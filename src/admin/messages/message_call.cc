@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -67,6 +68,37 @@ static bool MatchesAttribute(const TextFilter& filter, std::string_view key,
          absl::EqualsIgnoreCase(filter.text(), {value.data(), value.size()});
 }
 
+// Whether the whole text is a list of the message's attributes, as people type or copy it: each
+// name with "=" or ":" and its whole value, and spaces or commas between them.
+static bool IsListOfAttributes(std::string_view text, const core::MessageView& message) {
+  const auto skip = [](std::string_view rest, std::string_view characters) {
+    return rest.substr(std::min(rest.find_first_not_of(characters), rest.size()));
+  };
+  const auto take = [](std::string_view* rest, std::string_view word) {
+    if (!absl::StartsWithIgnoreCase({rest->data(), rest->size()}, {word.data(), word.size()}))
+      return false;
+    rest->remove_prefix(word.size());
+    return true;
+  };
+  if (text.find_first_of("=:") == std::string_view::npos) return false;
+  constexpr std::string_view kBetween = " ,\t\r\n";
+  for (text = skip(text, kBetween); !text.empty();) {
+    std::string_view shortest = text;
+    message.ForEachAttribute([&](std::string_view key, std::string_view value) {
+      std::string_view rest = text;
+      if (!take(&rest, key)) return;
+      rest = skip(rest, " ");
+      if (!take(&rest, "=") && !take(&rest, ":")) return;
+      if (!value.empty()) rest = skip(rest, " ");
+      if (!take(&rest, value) || !(rest.empty() || kBetween.contains(rest.front()))) return;
+      if (rest.size() < shortest.size()) shortest = rest;
+    });
+    if (shortest.size() == text.size()) return false;
+    text = skip(shortest, kBetween);
+  }
+  return true;
+}
+
 bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message) {
   const core::MessageView view = message.view();
   bool is_found = filter.Matches(view.ordering_key()) || MatchesMessageId(filter, message) ||
@@ -74,7 +106,7 @@ bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& messag
   view.ForEachAttribute([&](std::string_view key, std::string_view value) {
     is_found = is_found || MatchesAttribute(filter, key, value);
   });
-  return is_found;
+  return is_found || (filter.is_loose() && IsListOfAttributes(filter.text(), view));
 }
 
 std::optional<SubscriptionName> SourceOfLetter(const core::MessageView& message) {

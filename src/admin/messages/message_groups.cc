@@ -51,11 +51,12 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
       ++count_read_;
       bytes_read_ += message.bytes();
       if (MessageMatches(filter_, message) && !Count(each, message)) return Finish(false);
+      last_read_ = each.id;
     }
     if (page.next_after == 0 || page.next_after == page.topic_end) return Finish(true);
     // The subscription's own filter has dropped the messages of an empty page.
     if (page.messages.empty()) count_read_ += kMessagesPerStep;
-    if (count_read_ >= kGroupedMessagesMax) return Finish(false);
+    if (count_read_ >= kGroupedMessagesMax || respond_.has_client_left()) return Finish(false);
     Read(page.next_after);
   }
 
@@ -90,7 +91,9 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
                       .last_publish_time = TimeText(group.last_time),
                       .example = std::move(group.example)});
     }
-    respond_(OkResponse(responses::MessageGroups{count, is_complete, std::move(list)}));
+    responses::MessageGroups result{count, is_complete, std::move(list)};
+    if (count > 0) result.through = fmt::to_string(last_read_);
+    respond_(OkResponse(result));
   }
 
   const SubscriptionName name_;
@@ -98,6 +101,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
   const MessageCall call_;
   const Respond respond_;
   std::map<std::string, Group> groups_;  // by source; empty: none
+  core::MessageId last_read_ = 0;
   std::size_t count_read_ = 0;
   std::size_t bytes_read_ = 0;
   std::size_t example_bytes_ = 0;

@@ -39,6 +39,7 @@ struct MessageQuery {
   std::optional<core::MessageId> after;
   std::size_t page_size = 0;
   TextFilter filter;
+  std::optional<SubscriptionName> source;  // only a peek has it
 
   template <typename Fields>
   static StatusOr<MessageQuery> Parse(const Fields& fields, std::size_t page_size_default) {
@@ -49,7 +50,11 @@ struct MessageQuery {
     query.filter = TextFilter::Of(fields);
     return query;
   }
-  [[nodiscard]] std::size_t step() const { return filter.empty() ? page_size : kMessagesPerStep; }
+  [[nodiscard]] bool is_search() const { return !filter.empty() || source.has_value(); }
+  [[nodiscard]] std::size_t step() const { return is_search() ? kMessagesPerStep : page_size; }
+  [[nodiscard]] bool Selects(const core::BatchedMessage& message) const {
+    return (!source || SourceOfLetter(message.view()) == source) && MessageMatches(filter, message);
+  }
 };
 
 class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
@@ -73,7 +78,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
     for (const core::MessageExplanation& each : page.messages) {
       const core::BatchedMessage message{each.sequence, *each.batch, each.id};
       if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
-      if (MessageMatches(query_.filter, message)) {
+      if (query_.Selects(message)) {
         if (!room_.Take(message)) return Finish(last_read_);
         found_.push_back(MessageResponse(each, call_.now(), {ResponseAccess::kDenied, true}));
       }
@@ -82,8 +87,8 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
     }
     // An empty page counts as full: the subscription's own filter has dropped its messages.
     count_read_ += page.messages.empty() ? kMessagesPerStep : page.messages.size();
-    const bool goes_on = !query_.filter.empty() && page.next_after != 0 && !room_.is_full() &&
-                         count_read_ < kSearchMessagesMax;
+    const bool goes_on = query_.is_search() && page.next_after != 0 && !room_.is_full() &&
+                         count_read_ < kSearchMessagesMax && !respond_.has_client_left();
     if (!goes_on) return Finish(page.next_after);
     Read(page.next_after);
   }
@@ -109,7 +114,10 @@ Status StartPeek(std::string_view body, const MessageCall& call, const Respond& 
   requests::PeekMessages fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
-  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(fields, kPeekPageDefault));
+  SLUICE_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kPeekPageDefault));
+  if (fields.source) {
+    SLUICE_ASSIGN_OR_RETURN(query.source, SubscriptionName::Parse(*fields.source));
+  }
   std::make_shared<BacklogSearch>(std::move(name), query, call, respond)
       ->Read(query.after.value_or(0));
   return absl::OkStatus();
@@ -122,7 +130,7 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
   MessagePageRoom room(query.page_size);
   std::vector<responses::Message> rows;
   for (const core::BatchedMessage& message : page.messages) {
-    if (!MessageMatches(query.filter, message)) continue;
+    if (!query.Selects(message)) continue;
     if (!room.Take(message)) {
       if (is_latest) break;
       page.next_after = message.id - 1;
@@ -130,6 +138,8 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
       break;
     }
     rows.push_back(MessageContent(message));
+    if (const auto found = page.redriven_to.find(message.id); found != page.redriven_to.end())
+      rows.back().redriven_to = found->second.ToString();
   }
   if (is_latest) std::reverse(rows.begin(), rows.end());
   responses::TailPage result;

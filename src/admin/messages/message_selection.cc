@@ -44,6 +44,9 @@ StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
   }
   SLUICE_ASSIGN_OR_RETURN(selection.published_before_,
                           OptionalTime("published_before", fields.published_before));
+  if (fields.through) {
+    SLUICE_ASSIGN_OR_RETURN(selection.through_, ParseMessageId(*fields.through));
+  }
   const bool is_filtered = selection.source_ || !selection.filter_.empty();
   if (int{is_all} + int{is_filtered} + int{selection.ids_.has_value()} != 1) {
     return InvalidArgument("select messages in one way: by ids, by source or filter, or with all");
@@ -72,7 +75,7 @@ bool MessageSelection::Selects(const core::BatchedMessage& message) const {
 }
 
 std::vector<core::BatchedMessage> MessageSelection::Choose(const core::MessagePage& page) {
-  if (!end_) end_ = page.topic_end;
+  if (!end_) end_ = std::min(page.topic_end, through_);
   std::vector<core::BatchedMessage> chosen;
   for (const core::MessageExplanation& each : page.messages) {
     core::BatchedMessage message{each.sequence, *each.batch, each.id};

@@ -7,6 +7,7 @@
 // Threading: only one thread at a time may use a selection.
 
 #include <cstddef>
+#include <limits>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -44,6 +45,7 @@ class MessageSelection {
   std::optional<SubscriptionName> source_;
   TextFilter filter_;
   std::optional<Time> published_before_;
+  core::MessageId through_ = std::numeric_limits<core::MessageId>::max();
 
   core::MessageId after_ = 0;
   std::optional<core::MessageId> end_;  // The end of the topic when the first page was read.

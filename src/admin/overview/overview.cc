@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -53,7 +53,9 @@ struct Concerns {
 /// Orders by status, then by concerns, and then by backlog.
 Rank RankOf(QueueStatus status, const Concerns& concerns, std::uint64_t backlog) {
   constexpr int kBacklogBits = 53;  // shards of the last release have the status at bit 56
-  auto rank = static_cast<Rank>(status == QueueStatus::kStalled ? QueueStatus::kFailing : status);
+  if (status == QueueStatus::kStalled) status = QueueStatus::kFailing;
+  if (status == QueueStatus::kNoTopic) status = QueueStatus::kThrottled;
+  auto rank = static_cast<Rank>(status);
   for (const bool applies :
        {concerns.has_stuck_key, concerns.holds_dead_letters, concerns.is_filter_unmatched})
     rank = rank << 1 | (applies ? 0 : 1);
@@ -81,18 +83,18 @@ Rank RankOf(Order order, const NamedStats& row, Time now) {
   return 0;
 }
 
-/// Names of the subscriptions that send dead letters to each topic.
-using Sources = std::map<TopicName, std::vector<std::string>>;
+/// The topics to which subscriptions send dead letters.
+using LetterTopics = std::set<TopicName>;
 
-bool HoldsDeadLetters(const SubscriptionStats& row, const Sources& sources) {
-  return row.has_dead_letters || (row.backlog > 0 && sources.contains(row.topic));
+bool HoldsDeadLetters(const SubscriptionStats& row, const LetterTopics& topics) {
+  return row.has_dead_letters || (row.backlog > 0 && topics.contains(row.topic));
 }
 
-Rank RankOf(Order order, const SubscriptionStats& row, const Sources& sources) {
+Rank RankOf(Order order, const SubscriptionStats& row, const LetterTopics& topics) {
   if (order == Order::kStatus) {
     return RankOf(StatusOfSubscription(row.troubles),
                   {.has_stuck_key = row.troubles.is_key_blocked,
-                   .holds_dead_letters = HoldsDeadLetters(row, sources),
+                   .holds_dead_letters = HoldsDeadLetters(row, topics),
                    .is_filter_unmatched = row.troubles.is_filter_unmatched},
                   row.backlog);
   }
@@ -160,17 +162,18 @@ std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
                       .reason = std::string(cause.reason),
                       .count = removal.count,
                       .last_time = TimeText(last_time)});
+    if (cause.kind == core::WorkKind::kTask)
+      losses.back().redriven = std::min(removal.count, removal.redriven);
     if (losses.size() == kLossesListedMax) break;
   }
   return losses;
 }
 
-/// Says of each loss of tasks how many have been redriven since.
+/// Adds the redrives of the queues that exist to those of deleted queues with the same name.
 void AddRedrives(const std::vector<NamedStats>& queues, std::vector<responses::Loss>* losses) {
   const core::RemovalDescription expiry = core::DescribeRemoval(core::RemovalCause::kTaskExpired);
   for (responses::Loss& loss : *losses) {
-    if (loss.kind != expiry.kind_name()) continue;
-    loss.redriven = 0;
+    if (!loss.redriven) continue;
     const StatusOr<QueueName> name = QueueName::Parse(loss.resource);
     const auto queue =
         name.ok() ? std::ranges::find(queues, *name, &NamedStats::name) : queues.end();
@@ -178,7 +181,7 @@ void AddRedrives(const std::vector<NamedStats>& queues, std::vector<responses::L
     const core::ActivityStats& activity = queue->stats.activity;
     const core::RedriveCount& redrives =
         loss.reason == expiry.reason ? activity.expired_redrives : activity.exhausted_redrives;
-    loss.redriven = std::min(loss.count, redrives.count());
+    loss.redriven = std::min(loss.count, *loss.redriven + redrives.count());
   }
 }
 
@@ -222,14 +225,20 @@ void SetRank(const OverviewRequest& request, const std::vector<Rank>& ranks, std
   row->position = request.offset + index;
 }
 
-Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
-  Sources sources;
+LetterTopics DeadLetterTopics(const std::vector<SubscriptionStats>& rows) {
+  LetterTopics topics;
   for (const SubscriptionStats& row : rows) {
-    if (!row.dead_letter_topic) continue;
-    std::vector<std::string>& names = sources[*row.dead_letter_topic];
-    if (names.size() < kSourcesMax) names.push_back(row.name.ToString());
+    if (row.dead_letter_topic) topics.insert(*row.dead_letter_topic);
   }
-  return sources;
+  return topics;
+}
+
+std::vector<std::string> SourceNames(const core::SubscriptionExplanation& holder) {
+  std::vector<std::string> names;
+  for (const SubscriptionName& name : holder.dead_letter_sources) {
+    if (names.size() < kSourcesMax) names.push_back(name.ToString());
+  }
+  return names;
 }
 
 /// Commands that find out whether backlogs from before a restart begin with a dead letter.
@@ -388,29 +397,24 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
 void Overview::ShowSubscriptions(const OverviewRequest& request,
                                  const std::vector<SubscriptionStats>& rows,
                                  const Respond& respond) {
-  const Sources sources = DeadLetterSources(rows);
+  const LetterTopics topics = DeadLetterTopics(rows);
   responses::SubscriptionOverview page;
   Selection<SubscriptionStats> selection =
-      Select(request, rows, sources, [&](const SubscriptionStats& row) {
-        if (request.has_dead_letters && !HoldsDeadLetters(row, sources)) return false;
+      Select(request, rows, topics, [&](const SubscriptionStats& row) {
+        if (request.has_dead_letters && !HoldsDeadLetters(row, topics)) return false;
         page.backlog += row.backlog;
         page.leased += row.leased;
         return true;
       });
   SetHead(request, selection, engine_, removals_, &page);
   std::vector<engine::Command> commands;
-  std::vector<std::optional<std::vector<std::string>>> letters_of;
+  std::vector<bool> may_hold_letters;
   for (const SubscriptionStats* row : selection.page) {
-    auto& names = letters_of.emplace_back();
-    if (const auto found = sources.find(row->topic); found != sources.end()) {
-      names = found->second;
-    } else if (row->has_dead_letters) {
-      names.emplace();
-    }
+    may_hold_letters.push_back(row->has_dead_letters || topics.contains(row->topic));
     commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, request, page = std::move(page), letters_of = std::move(letters_of),
+            [this, request, page = std::move(page), may_hold_letters = std::move(may_hold_letters),
              ranks = std::move(selection.ranks),
              respond](const std::vector<engine::Reply>& replies) mutable {
               for (std::size_t i = 0; i < replies.size(); ++i) {
@@ -420,7 +424,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 responses::Subscription row =
                     SubscriptionResponse(explanation, engine_.now(), request.subscription_access);
                 row.receivers.reset();
-                row.dead_letters_of = std::move(letters_of[i]);
+                if (may_hold_letters[i]) row.dead_letters_of = SourceNames(explanation);
                 SetRank(request, ranks, i, &row);
                 page.subscriptions.push_back(std::move(row));
               }

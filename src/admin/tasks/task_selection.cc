@@ -5,6 +5,7 @@
 #include "admin/json_response.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "core/error_field.h"
 #include "core/tasks/flows/task_key.h"
 
 namespace sluice::admin {
@@ -21,13 +22,16 @@ StatusOr<TaskSelection> ReadTaskSelection(const Fields& fields) {
   selection.from = from.value_or(selection.from);
   selection.before = before.value_or(selection.before);
   if (selection.from > selection.before) {
-    return InvalidArgument("the time range ends at {}, which is before its start at {}",
-                           TimeText(selection.before), TimeText(selection.from));
+    return core::WithField(
+        InvalidArgument("the time range ends at {}, which is before its start at {}",
+                        TimeText(selection.before), TimeText(selection.from)),
+        "before");
   }
   const std::string outcome = fields.outcome.value_or("");
   if (outcome.empty()) return selection;
   const StatusOr<std::size_t> index = ParseChoice(outcome, kTaskOutcomes);
-  if (!index.ok()) return InvalidArgument("outcome: {}", Message(index.status()));
+  if (!index.ok())
+    return core::WithField(InvalidArgument("outcome: {}", Message(index.status())), "outcome");
   selection.outcome = static_cast<core::TaskEnd>(*index);
   return selection;
 }

@@ -113,7 +113,10 @@ Status BacklogMessageCommands::Change(const BacklogVerb& verb, const std::string
     FlushOutput();
   }
   if (response.leased) {
-    PrintError("warning: a subscriber held message {}, and its handler may still be running", id);
+    PrintError(
+        "warning: a subscriber held message {}, and its handler may still be running; "
+        "`sluice consume` continues with its ordering key only when its backoff ends",
+        id);
   }
   return absl::OkStatus();
 }

@@ -189,6 +189,11 @@ void PrintQueue(const responses::Queue& response) {
                 wait.until ? " until " + *wait.until : "");
     }
   }
+  if (const std::uint64_t count = response.troubled_key_count.value_or(0); count > 0) {
+    PrintLine("  the tasks of {} are not getting through:", Counted(count, "key"));
+    for (const responses::TroubledKey& key : OrEmpty(response.troubled_keys))
+      PrintLine("    {}: {}", key.key, key.status);
+  }
   if (!response.last_failure) return;
   const responses::QueueFailure& failure = *response.last_failure;
   PrintLine("  last failure at {}, of task {}: {}", failure.time, failure.task,

@@ -44,6 +44,7 @@ void PrintHistoryRow(const responses::Task& task) {
             task.key.value_or("-"),
             task.purged_tasks ? fmt::format("({})", Counted(*task.purged_tasks, "task"))
                               : task.name.substr(task.name.rfind('/') + 1));
+  if (task.redriven.value_or(false)) PrintLine("  redriven since");
   PrintExcerpt(task);
 }
 

@@ -18,6 +18,18 @@ namespace sluice::core {
 [[nodiscard]] std::optional<FailingMessage> FindBlockingMessage(MessageState& s,
                                                                 const SubscriptionState& sub);
 
+/// Returns a key whose subscriber may be waiting out a backoff.
+[[nodiscard]] std::optional<HeldKey> FindHeldKey(MessageState& s, const SubscriptionState& sub);
+/// Takes the notes that FindHeldKey and FindTroubles need. The maintenance calls it.
+void WatchProgress(const MessageState& s, SubscriptionState& sub);
+/// Notes that an operator is about to remove the message from the backlog.
+void WatchRemoval(const MessageState& s, SubscriptionState& sub, MessageSequence sequence);
+
+/// Returns how many messages at the start of the backlog the filter has excluded, and are kept only
+/// because this process has not seen the filter match yet. Nothing is wrong with them, so the
+/// statistics leave them out. It is zero for a filter that is known never to have matched.
+[[nodiscard]] std::uint64_t CountExcluded(const SubscriptionState& sub);
+
 /// Sums up what the other functions would find, cheaply enough to be asked of all subscriptions.
 /// It leaves out `is_at_limit`.
 [[nodiscard]] SubscriptionTroubles FindTroubles(MessageState& s, const SubscriptionState& sub);

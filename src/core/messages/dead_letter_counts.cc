@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/messages/dead_letter_counts.h"
 
+#include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "base/dead_letter_attributes.h"
 
 namespace sluice::core {
 namespace {
+
+constexpr std::size_t kLetterSourcesMax = 100;  // of one topic
+constexpr std::size_t kLetterRangesMax = 16;    // of one source
 
 // Returns the subscription that the attributes of a dead letter name as its origin.
 std::optional<SubscriptionName> SourceNameOf(const MessageView& message) {
@@ -41,9 +46,45 @@ void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
     SubscriptionState* const source = FindSourceOfLetter(s, topic, messages.At(i));
     if (source == nullptr) continue;
     ++source->dead_lettered_by_clients;
-    if (s.topics.at(topic)->readers.empty()) ++source->dead_lettered_unread;
+    TopicState& target = *s.topics.at(topic);
+    NoteDeadLetterSource(target, target.extent.end + 1 + i, messages.At(i));
+    if (target.readers.empty()) ++source->dead_lettered_unread;
     ReportUnreadDeadLetters(s, *source);
   }
+}
+
+void NoteDeadLetterSource(TopicState& topic, MessageSequence sequence, const MessageView& message) {
+  const std::optional<SubscriptionName> name = SourceNameOf(message);
+  if (!name) return;
+  auto& sources = topic.dead_letters_by_source;
+  if (sources.size() == kLetterSourcesMax && !sources.contains(*name)) {
+    sources.erase(std::ranges::min_element(
+        sources, {}, [](const auto& source) { return source.second.back().last; }));
+  }
+  std::vector<SequenceRange>& ranges = sources[*name];
+  const auto at = std::ranges::lower_bound(ranges, sequence - 1, {}, &SequenceRange::last);
+  if (at != ranges.end() && at->first <= sequence) {
+    at->last = std::max(at->last, sequence);
+    return;
+  }
+  ranges.insert(at, {sequence, sequence});
+  if (ranges.size() > kLetterRangesMax) ranges.erase(ranges.begin());
+}
+
+std::vector<SubscriptionName> DeadLetterSourcesOf(MessageState& s,
+                                                  const SubscriptionState& holder) {
+  const auto is_in_backlog = [&](const SequenceRange& range) {
+    const MessageSequence first = holder.machine->done().NextMissing(range.first);
+    if (first > std::min(range.last, holder.machine->topic_end())) return false;
+    if (holder.filter.matches_everything()) return true;
+    const MessageBatch* batch = s.ledger.FindBatch(holder.topic.incarnation, first);
+    return batch != nullptr && holder.IsWanted(batch->At(first));
+  };
+  std::vector<SubscriptionName> sources;
+  for (const auto& [name, ranges] : holder.topic.dead_letters_by_source) {
+    if (std::ranges::any_of(ranges, is_in_backlog)) sources.push_back(name);
+  }
+  return sources;
 }
 
 void ReportUnreadDeadLetters(MessageState& s, SubscriptionState& subscription) {

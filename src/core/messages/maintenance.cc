@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/messages/causes.h"
 #include "core/messages/release.h"
 #include "core/messages/seek.h"
 #include "core/messages/snapshot_commands.h"
@@ -209,6 +210,7 @@ void RunMaintenance(MessageState& s) {
     TopicState& topic = *s.topics_by_incarnation.at(incarnation);
     QueryRetention(s, topic);
     QueueIdleFilters(s, topic);
+    for (const auto& [id, sub] : topic.readers) WatchProgress(s, *sub);
     ReleasePrefix(s, topic);
     ReleaseGaps(s, topic);
     if (topic.tailed_until && *topic.tailed_until <= s.now) {

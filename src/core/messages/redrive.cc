@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/dead_letter_attributes.h"
+#include "core/messages/causes.h"
 #include "core/messages/dead_letters.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
@@ -37,7 +38,10 @@ std::size_t RemoveFromBacklog(MessageState& s, SubscriptionState& sub,
                               const std::vector<MessageSequence>& sequences) {
   const std::size_t leased_before = sub.machine->leased_count();
   SequenceSet removed;  // consecutive messages are recorded as one range
-  for (const MessageSequence sequence : sequences) removed.Add({sequence, sequence});
+  for (const MessageSequence sequence : sequences) {
+    removed.Add({sequence, sequence});
+    WatchRemoval(s, sub, sequence);
+  }
   for (const SequenceRange& range : removed.Ranges()) sub.machine->Drop(range);
   RecordUse(s, sub);
   ReleaseEarly(s, sub);
@@ -106,6 +110,18 @@ void WriteOriginal(const MessageView& letter, std::string_view first, MessageWri
   writer->End(letter.data());
 }
 
+void RememberRedrive(SubscriptionState& source, SequenceRange range) {
+  constexpr std::size_t kRedrivesRememberedMax = 1000;
+  std::vector<RedrivenMessages>& all = source.topic.redriven;
+  if (!all.empty() && all.back().range.last + 1 == range.first &&
+      all.back().subscription == source.resource.name) {
+    all.back().range.last = range.last;
+    return;
+  }
+  if (all.size() == kRedrivesRememberedMax) all.erase(all.begin());
+  all.push_back({range, source.resource.name});
+}
+
 // Appends the messages to the topic; all its other subscriptions are done with them at once.
 // Returns the first of them.
 MessageSequence AppendFor(MessageState& s, SubscriptionState& source,
@@ -117,6 +133,7 @@ MessageSequence AppendFor(MessageState& s, SubscriptionState& source,
     s.balance.accepted -= reader->machine->Drop({first, first + count - 1});
     reader->redriven_to_others += count;
   }
+  RememberRedrive(source, {first, first + count - 1});
   return first;
 }
 
@@ -214,7 +231,7 @@ StatusOr<RemovalReport> MessageMachine::SetAside(const SubscriptionName& name,
     report.outcomes.push_back(RemovalOutcome::kRemoved);
     removed.push_back(message.sequence);
   }
-  sub->dead_lettered_by_clients += removed.size();
+  sub->set_aside += removed.size();
   s.balance.completed += removed.size();
   report.leased = RemoveFromBacklog(s, *sub, removed);
   return report;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/error_field.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/topic_messages.h"
@@ -45,11 +46,13 @@ SequenceSet DoneAfterSeek(const MessageState& s, const SubscriptionState& sub,
 
 StatusOr<SequenceSet> DoneAfterSeek(MessageState& s, const SubscriptionState& sub,
                                     const SnapshotName& snapshot) {
-  SLUICE_ASSIGN_OR_RETURN(const Snapshot* from, FindSnapshot(s, snapshot));
+  SLUICE_ASSIGN_OR_RETURN(const Snapshot* from, WithField(FindSnapshot(s, snapshot), "snapshot"));
   if (from->topic_incarnation != sub.topic.incarnation) {
-    return FailedPrecondition(
-        "snapshot \"{}\" was made of topic \"{}\", which is not that of subscription \"{}\"",
-        snapshot.ToString(), from->topic.ToString(), sub.full_name);
+    return WithField(
+        FailedPrecondition(
+            "snapshot \"{}\" was made of topic \"{}\", which is not that of subscription \"{}\"",
+            snapshot.ToString(), from->topic.ToString(), sub.full_name),
+        "snapshot");
   }
   SequenceSet done = sub.topic.released;
   if (sub.topic.extent.first_kept > 1) done.Add({1, sub.topic.extent.first_kept - 1});

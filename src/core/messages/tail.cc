@@ -64,6 +64,8 @@ StatusOr<TailPage> MessageMachine::Tail(const TopicName& name, std::optional<Mes
       return ColdRead();
     }
     page.messages.push_back({next, *batch, topic->ids.IdOf(next)});
+    if (const SubscriptionName* subscription = topic->RedrivenTo(next))
+      page.redriven_to.emplace(page.messages.back().id, *subscription);
     position = next;
   }
   page.next_after = topic->ids.IdOf(position);

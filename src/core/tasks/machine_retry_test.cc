@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/tasks/names/error_field.h"
+#include "core/error_field.h"
 #include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
 

@@ -134,7 +134,9 @@ void RelayThroughTunnel(FindRoute find, net::HttpRequest request, net::HttpRespo
   // The callback runs on this thread, and so only after `call` is set.
   const auto call = std::make_shared<std::weak_ptr<RelayedCall>>();
   // An abandoned pull would take messages, and each of them would lose an attempt.
-  if (ends_with_client || request.path.ends_with(":pull")) {
+  // An abandoned scan would go on to read all dead letters.
+  const bool is_scan = request.path.ends_with(":groups") || request.path.ends_with("letters:list");
+  if (ends_with_client || is_scan || request.path.ends_with(":pull")) {
     client->WhenClientLeaves([call, ends_with_client, since = std::chrono::steady_clock::now()] {
       if (!ends_with_client && std::chrono::steady_clock::now() - since <= kHalfCloseMax) return;
       if (const std::shared_ptr<RelayedCall> open = call->lock()) open->Cancel();

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "api/errors.h"
-#include "core/tasks/names/error_field.h"
+#include "core/error_field.h"
 
 namespace sluice::front {
 namespace {
@@ -54,7 +54,7 @@ StatusOr<LocationName> ReadCmekConfigName(std::string_view name, std::string_vie
 
 Status WithResourceInfo(Status status, std::string_view type, std::string_view name) {
   if (const std::string field = core::TakeField(&status); !field.empty()) {
-    return api::AtField(field, std::move(status));
+    status = api::AtField(field, std::move(status));
   }
   switch (status.code()) {
     case absl::StatusCode::kNotFound:

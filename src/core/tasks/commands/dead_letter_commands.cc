@@ -219,6 +219,10 @@ Status PlanRedrives(MachineState& state, QueueRuntime& queue, std::vector<Select
   return ColdRead();
 }
 
+void CountRedrive(QueueRuntime& queue, const TaskBody& task, Time end_time) {
+  queue.activity.Redriven(queue.IsExpired(task, end_time), end_time);
+}
+
 void RedriveLetter(MachineState& state, QueueRuntime& queue, const Redrive& redrive, Time now) {
   auto body = std::make_shared<TaskBody>(*redrive.old);
   if (!body->origin) body->origin = {body->task_id, body->create_time};
@@ -281,8 +285,10 @@ StatusOr<DeadLetterStep> ListDeadLetters(const MachineState& state, const QueueN
                                          const DeadLetterSelection& selection) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   DeadLetterStep step;
+  const LetterParts parts = selection.only_finds_missing ? LetterParts::kHead : LetterParts::kAll;
   SLUICE_ASSIGN_OR_RETURN(std::vector<SelectedLetter> selected,
-                          Select(state, *queue, selection, LetterParts::kAll, &step));
+                          Select(state, *queue, selection, parts, &step));
+  if (selection.only_finds_missing) return step;
   for (SelectedLetter& each : selected) step.letters.push_back(std::move(each.letter));
   return step;
 }
@@ -303,12 +309,8 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
       state.ledger.EraseName(queue->incarnation(), redrive.task_id, *redrive.tombstone);
       state.tombstones.Reused(queue->incarnation(), redrive.task_id);
     }
-    const bool was_expired = queue->IsExpired(*redrive.old, redrive.head.end_time);
-    if (selection.only_frees_names) {
-      queue->activity.EditBegan(redrive.old->sequence, was_expired, redrive.head.end_time);
-      continue;
-    }
-    queue->activity.Redriven(was_expired, redrive.head.end_time);
+    if (selection.only_frees_names) continue;
+    CountRedrive(*queue, *redrive.old, redrive.head.end_time);
     RedriveLetter(state, *queue, redrive, now);
     EraseDeadLetter(state, *queue, redrive.old->sequence, redrive.head);
     step.sent.push_back({.sequence = redrive.old->sequence,
@@ -324,7 +326,8 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   DeadLetterStep step;
   const bool frees_names = !selection.keeps_names && !state.limits.compatibility.is_strict();
-  const LetterParts parts = frees_names ? LetterParts::kAll : LetterParts::kHead;
+  const LetterParts parts =
+      frees_names || selection.are_replaced ? LetterParts::kAll : LetterParts::kHead;
   SLUICE_ASSIGN_OR_RETURN(const std::vector<SelectedLetter> selected,
                           Select(state, *queue, selection, parts, &step));
   if (frees_names) {
@@ -336,7 +339,7 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
   }
   const QueueChange change(state, *queue);
   for (const SelectedLetter& each : selected) {
-    change->activity.DeadLetterDeleted(each.sequence);
+    if (selection.are_replaced) CountRedrive(*change, *each.letter.task.body, each.head.end_time);
     EraseDeadLetter(state, *change, each.sequence, each.head);
     step.deleted.push_back(each.sequence);
   }

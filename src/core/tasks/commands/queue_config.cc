@@ -5,9 +5,9 @@
 #include <cmath>
 #include <string>
 
+#include "core/error_field.h"
 #include "core/tasks/commands/google_rules.h"
 #include "core/tasks/commands/target_config.h"
-#include "core/tasks/names/error_field.h"
 
 namespace sluice::core {
 
@@ -36,24 +36,28 @@ Status CheckRateLimits(std::string_view owner, const QueuePatch& patch, const Ra
   if (patch.max_dispatches_per_second &&
       !(rate.max_dispatches_per_second > 0 &&
         rate.max_dispatches_per_second <= limits.dispatches_per_second_max)) {
-    return InvalidArgument(
-        "{}: rate_limits.max_dispatches_per_second must be in [0, {}], got {}; to go higher, raise "
-        "the server's limits.dispatches_per_second_max",
-        owner, limits.dispatches_per_second_max, rate.max_dispatches_per_second);
+    return WithField(
+        InvalidArgument("{}: rate_limits.max_dispatches_per_second must be in [0, {}], got {}; to "
+                        "go higher, raise the server's limits.dispatches_per_second_max",
+                        owner, limits.dispatches_per_second_max, rate.max_dispatches_per_second),
+        "queue.rate_limits.max_dispatches_per_second");
   }
   if (patch.max_burst_size && (rate.max_burst_size < 1 || rate.max_burst_size > BurstMax(limits))) {
-    return InvalidArgument(
-        "{}: rate_limits.max_burst_size must be in [0, {}], got {}; the limit grows with the "
-        "server's limits.dispatches_per_second_max",
-        owner, BurstMax(limits), rate.max_burst_size);
+    return WithField(
+        InvalidArgument(
+            "{}: rate_limits.max_burst_size must be in [0, {}], got {}; the limit grows with the "
+            "server's limits.dispatches_per_second_max",
+            owner, BurstMax(limits), rate.max_burst_size),
+        "queue.rate_limits.max_burst_size");
   }
   if (patch.max_concurrent_dispatches &&
       (rate.max_concurrent_dispatches < 1 ||
        rate.max_concurrent_dispatches > limits.concurrent_dispatches_max)) {
-    return InvalidArgument(
-        "{}: rate_limits.max_concurrent_dispatches must be in [0, {}], got {}; to go higher, raise "
-        "the server's limits.concurrent_dispatches_max",
-        owner, limits.concurrent_dispatches_max, rate.max_concurrent_dispatches);
+    return WithField(
+        InvalidArgument("{}: rate_limits.max_concurrent_dispatches must be in [0, {}], got {}; to "
+                        "go higher, raise the server's limits.concurrent_dispatches_max",
+                        owner, limits.concurrent_dispatches_max, rate.max_concurrent_dispatches),
+        "queue.rate_limits.max_concurrent_dispatches");
   }
   return absl::OkStatus();
 }
@@ -61,8 +65,9 @@ Status CheckRateLimits(std::string_view owner, const QueuePatch& patch, const Ra
 Status CheckDuration(std::string_view owner, std::string_view field, Duration value, Duration min,
                      Duration max) {
   if (value >= min && value <= max) return absl::OkStatus();
-  return InvalidArgument("{}: {} must be in [{}, {}], got {}", owner, field, Show(min), Show(max),
-                         Show(value));
+  return WithField(InvalidArgument("{}: {} must be in [{}, {}], got {}", owner, field, Show(min),
+                                   Show(max), Show(value)),
+                   fmt::format("queue.{}", field));
 }
 
 void MergeRateLimits(const QueuePatch& patch, const TaskLimits& limits, bool is_new,
@@ -107,29 +112,38 @@ StatusOr<RetryConfig> CheckedRetryConfig(std::string_view owner, RetryConfig ret
   retry.max_backoff = FloorToMicros(retry.max_backoff);
 
   if (retry.max_attempts < -1) {
-    return InvalidArgument("{}: retry_config.max_attempts must be -1 (no limit) or more, got {}",
-                           owner, retry.max_attempts);
+    return WithField(
+        InvalidArgument("{}: retry_config.max_attempts must be -1 (no limit) or more, got {}",
+                        owner, retry.max_attempts),
+        "queue.retry_config.max_attempts");
   }
   if (retry.max_doublings < 0) {
-    return InvalidArgument("{}: retry_config.max_doublings must not be negative, got {}", owner,
-                           retry.max_doublings);
+    return WithField(InvalidArgument("{}: retry_config.max_doublings must not be negative, got {}",
+                                     owner, retry.max_doublings),
+                     "queue.retry_config.max_doublings");
   }
   if (retry.min_backoff < absl::ZeroDuration()) {
-    return InvalidArgument("{}: retry_config.min_backoff must not be negative, got {}", owner,
-                           Show(retry.min_backoff));
+    return WithField(InvalidArgument("{}: retry_config.min_backoff must not be negative, got {}",
+                                     owner, Show(retry.min_backoff)),
+                     "queue.retry_config.min_backoff");
   }
   if (retry.max_backoff < absl::ZeroDuration()) {
-    return InvalidArgument("{}: retry_config.max_backoff must not be negative, got {}", owner,
-                           Show(retry.max_backoff));
+    return WithField(InvalidArgument("{}: retry_config.max_backoff must not be negative, got {}",
+                                     owner, Show(retry.max_backoff)),
+                     "queue.retry_config.max_backoff");
   }
   if (retry.max_retry_duration < absl::ZeroDuration()) {
-    return InvalidArgument("{}: retry_config.max_retry_duration must not be negative, got {}",
-                           owner, Show(retry.max_retry_duration));
+    return WithField(
+        InvalidArgument("{}: retry_config.max_retry_duration must not be negative, got {}", owner,
+                        Show(retry.max_retry_duration)),
+        "queue.retry_config.max_retry_duration");
   }
   if (retry.min_backoff > retry.max_backoff) {
-    return InvalidArgument(
-        "{}: retry_config.min_backoff {} must not exceed retry_config.max_backoff {}", owner,
-        Show(retry.min_backoff), Show(retry.max_backoff));
+    return WithField(
+        InvalidArgument(
+            "{}: retry_config.min_backoff {} must not exceed retry_config.max_backoff {}", owner,
+            Show(retry.min_backoff), Show(retry.max_backoff)),
+        "queue.retry_config.min_backoff");
   }
   return retry;
 }

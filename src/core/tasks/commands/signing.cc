@@ -3,6 +3,7 @@
 
 #include "base/error_texts.h"
 #include "base/sluice_headers.h"
+#include "core/error_field.h"
 #include "core/tasks/commands/sign_header.h"
 #include "core/tasks/flows/queue_options.h"
 
@@ -65,7 +66,8 @@ Status CheckQueueSigning(const MachineState& state, const Queue& queue,
   const std::vector<Header>& overrides = queue.config.targets.http().headers;
   const Header* const header = FindHeader(overrides, kSignHeader);
   if (header == nullptr || overrides == before.http().headers) return {};
-  SLUICE_RETURN_IF_ERROR(CheckSignValue(state, queue.name, header->value));
+  SLUICE_RETURN_IF_ERROR(
+      WithField(CheckSignValue(state, queue.name, header->value), FieldOfQueueOption(kSignHeader)));
   return CheckWebhookIdIn(overrides);
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/cold_read.h"
+#include "core/error_field.h"
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/header_warnings.h"
@@ -29,16 +30,19 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
   const std::string name = queue.name.ToString();
   if (!options.events_topic.empty()) {
     const auto topic = EventsTopicName(queue.name.location.project, options.events_topic);
-    if (!topic.ok()) return InvalidArgument("queue {}: {}", name, Message(topic.status()));
+    if (!topic.ok())
+      return WithField(InvalidArgument("queue {}: {}", name, Message(topic.status())),
+                       FieldOfQueueOption(kQueueOptionsHeader, "events"));
   }
   const QueueRuntime* const present = state.catalogue.Find(queue.name);
   if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
     return {};
-  return FailedPrecondition(
-      "queue {}: flow control cannot be turned off while keys have settings, because tasks would "
-      "escape from them; leave it on until you have cleared the settings that `sluice keys list` "
-      "shows",
-      name);
+  return WithField(
+      FailedPrecondition("queue {}: flow control cannot be turned off while keys have settings, "
+                         "because tasks would escape from them; leave it on until you have cleared "
+                         "the settings that `sluice keys list` shows",
+                         name),
+      FieldOfQueueOption(kFlowControlHeader, "off"));
 }
 
 StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskKey key) {
@@ -95,7 +99,7 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
   if (!HasOptionHeader(overrides)) return {};
   const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
   if (!options.ok()) {
-    return is_changed ? InvalidArgument("queue {}: {}", name, Message(options.status())) : Status();
+    return is_changed ? WithPrefix("queue " + name, options.status()) : Status();
   }
   SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options, is_changed));
   ReportExtension(state);

@@ -86,8 +86,9 @@ inline constexpr std::size_t kFailingKeysShown = 10;
 /// Why the tasks of a key do not get through, although the key is not reported as failing. The
 /// most urgent comes first.
 enum class KeyTrouble : std::uint8_t {
-  kBlocked,  // it is ordered, and its oldest task has failed
-  kErrors,   // its latest attempts have all failed
+  kBlocked,       // it is ordered, and its oldest task has failed
+  kErrors,        // its latest attempts have all failed
+  kUnresponsive,  // its open attempts take much longer than its earlier ones
   kPaused,
 };
 

@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kFlowWindowRowsMax = 256;
 constexpr std::size_t kMixedKeysMax = 256;
 constexpr std::size_t kEvictedTroublesMax = 100;
+// A receiver that has not responded yet may just be slow, so a few seconds prove nothing.
+constexpr Duration kHangingAttemptAgeMin = absl::Seconds(10);
 
 }  // namespace
 
@@ -298,20 +300,25 @@ void QueueFlows::ForEach(absl::FunctionRef<void(const Flow&)> visit) const {
 }
 
 std::optional<KeyTrouble> QueueFlows::TroubleOf(const Flow& flow, Time now) const {
-  if (!flow.key_record || flow.key_record->is_reported() || TaskCount(flow) == 0)
-    return std::nullopt;
+  if (TaskCount(flow) == 0 || flow.record.key.empty()) return std::nullopt;
+  const std::optional<KeyTrouble> hang =
+      flow.attempts.IsStalled(now) && flow.attempts.MeanAge(now) >= kHangingAttemptAgeMin
+          ? std::optional(KeyTrouble::kUnresponsive)
+          : std::nullopt;
+  if (!flow.key_record) return hang;
+  if (flow.key_record->is_reported()) return std::nullopt;
   if (flow.settings().is_paused) return KeyTrouble::kPaused;
   if (flow.block && TaskCount(flow) > 1) return KeyTrouble::kBlocked;
   // One failure between successes is routine.
   const bool is_routine =
       flow.attempts.failures_in_row() < 2 && flow.attempts.HasRecentSuccess(now);
   if (flow.key_record->health.failures_since && !is_routine) return KeyTrouble::kErrors;
-  return std::nullopt;
+  return hang;
 }
 
 void QueueFlows::ForEachTroubled(
     Time now, absl::FunctionRef<void(KeyTrouble, std::string_view)> visit) const {
-  if (queue_.counters.key_record_count == 0) return;
+  if (queue_.counters.key_record_count == 0 && !queue_.takes_turns()) return;
   std::uint64_t tasks_on_disk = queue_.counters.task_count;
   ForEach([&](const Flow& flow) {
     tasks_on_disk -= TaskCount(flow);

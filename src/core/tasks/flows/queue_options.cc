@@ -14,6 +14,7 @@
 #include "base/nearest.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "core/error_field.h"
 
 namespace sluice::core {
 namespace {
@@ -34,9 +35,15 @@ struct HeaderSetting {
   [[nodiscard]] std::string_view value() const {
     return word.substr(std::min(name().size() + 1, word.size()));
   }
+  [[nodiscard]] std::string field() const {
+    return header == kKeyLimitsHeader
+               ? "task.http_request.headers"
+               : FieldOfQueueOption(header, Printable(name().substr(0, 100)));
+  }
   [[nodiscard]] Status Invalid(std::string_view reason) const {
-    return InvalidArgument("{}: invalid setting \"{}\": {}", header, Printable(word.substr(0, 100)),
-                           reason);
+    return WithField(InvalidArgument("{}: invalid setting \"{}\": {}", header,
+                                     Printable(word.substr(0, 100)), reason),
+                     field());
   }
 };
 
@@ -200,6 +207,11 @@ Status ApplyQueueOptions(const std::vector<Header>& overrides, std::string_view 
 
 }  // namespace
 
+std::string FieldOfQueueOption(std::string_view header, std::string_view name) {
+  return fmt::format("queue.http_target.header_overrides.{}{}{}", header, name.empty() ? "" : ".",
+                     name);
+}
+
 const Header* FindHeader(const std::vector<Header>& headers, std::string_view name) {
   const Header* found = nullptr;
   for (const Header& header : headers) {
@@ -212,8 +224,9 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   QueueOptions options;
   SLUICE_RETURN_IF_ERROR(ApplyQueueOptions(overrides, kFlowControlHeader, &options));
   if (options.is_ordered && options.key_limits.concurrency > 1) {
-    return InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
-                           kFlowControlHeader);
+    return WithField(InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
+                                     kFlowControlHeader),
+                     FieldOfQueueOption(kFlowControlHeader, "concurrency"));
   }
   SLUICE_RETURN_IF_ERROR(ApplyQueueOptions(overrides, kQueueOptionsHeader, &options));
   return options;

@@ -70,4 +70,7 @@ struct QueueOptions {
 /// Reads the value of a task's Sluice-Key-Limits.
 [[nodiscard]] StatusOr<KeyLimits> ParseKeyLimits(std::string_view text);
 
+/// Returns the path by which an error names a header override, or the option `name` in its value.
+[[nodiscard]] std::string FieldOfQueueOption(std::string_view header, std::string_view name = "");
+
 }  // namespace sluice::core

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/url_host.h"
+#include "core/error_field.h"
 #include "core/tasks/flows/queue_options.h"
 
 namespace sluice::core {
@@ -71,7 +72,7 @@ StatusOr<TaskKey> KeyOfRequest(const HttpRequest& request, const QueueTargets& t
     return result;
   }
   result.key = header->value;
-  SLUICE_RETURN_IF_ERROR(CheckKey(kKeyHeader, result.key));
+  SLUICE_RETURN_IF_ERROR(WithField(CheckKey(kKeyHeader, result.key), "task.http_request.headers"));
   return result;
 }
 

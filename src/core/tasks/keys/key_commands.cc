@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/error_field.h"
 #include "core/tasks/commands/signing.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_status.h"
@@ -47,20 +48,22 @@ Status CheckKeyIsExplicit(MachineState& state, const QueueRuntime& queue, const 
       sequence == 0 ? Lookup::kAbsent : state.ledger.FindTask(queue.incarnation(), sequence, &task);
   if (lookup == Lookup::kCold) return ColdRead();
   if (lookup == Lookup::kAbsent || !CustomKey(task.body->request).empty()) return {};
-  return FailedPrecondition(
-      "url: the tasks of {} have no {} header; only an explicit key can have a URL, because many "
-      "customers may share a host",
-      flow.record.key, kKeyHeader);
+  return WithField(FailedPrecondition("url: the tasks of {} have no {} header; only an explicit "
+                                      "key can have a URL, because many customers may share a host",
+                                      flow.record.key, kKeyHeader),
+                   "url");
 }
 
 Status CheckKeyPatch(MachineState& state, const QueueRuntime& queue, const Flow* flow,
                      const KeyPatch& patch) {
   if (!patch.sign.value_or("").empty()) {
     if (Status status = CheckSignValue(state, queue.queue.name, *patch.sign); !status.ok())
-      return Status(status.code(), fmt::format("sign: {}", Message(status)));
+      return WithField(Status(status.code(), fmt::format("sign: {}", Message(status))), "sign");
   }
   if (queue.options.is_ordered && patch.concurrency > 1)
-    return InvalidArgument("concurrency: it cannot be above 1, because the queue is ordered");
+    return WithField(
+        InvalidArgument("concurrency: it cannot be above 1, because the queue is ordered"),
+        "concurrency");
   return patch.url.value_or("").empty() || flow == nullptr
              ? Status()
              : CheckKeyIsExplicit(state, queue, *flow);

@@ -16,14 +16,6 @@ void QueueActivity::Redriven(bool was_expired, Time end_time) {
   (was_expired ? stats_.expired_redrives : stats_.exhausted_redrives).Redriven(end_time);
 }
 
-void QueueActivity::EditBegan(Sequence letter, bool was_expired, Time end_time) {
-  last_edit_ = {letter, was_expired, end_time};
-}
-
-void QueueActivity::DeadLetterDeleted(Sequence letter) {
-  if (letter == last_edit_.letter) Redriven(last_edit_.was_expired, last_edit_.end_time);
-}
-
 void QueueActivity::Succeeded(const Task& task, std::string_view key, std::string_view url,
                               std::string_view sent_url, std::int32_t http_status,
                               Time dispatch_time, Time now) {

@@ -68,11 +68,6 @@ class QueueActivity {
   void Created() { ++stats_.created; }
   void GaveUp(bool is_expired, Time now);
   void Redriven(bool was_expired, Time end_time);
-  /// Notes that a user has begun to edit a dead letter. An edit frees the dead letter's name,
-  /// creates a new task, and then deletes the dead letter. It counts as a redrive once that last
-  /// step is done.
-  void EditBegan(Sequence letter, bool was_expired, Time end_time);
-  void DeadLetterDeleted(Sequence letter);
   void DeadLetterDropped() { ++stats_.dead_letters_dropped; }
   void Succeeded(const Task& task, std::string_view key, std::string_view url,
                  std::string_view sent_url, std::int32_t http_status, Time dispatch_time, Time now);
@@ -87,14 +82,7 @@ class QueueActivity {
   [[nodiscard]] std::vector<CompletedTask> Completed() const;
 
  private:
-  struct Edit {
-    Sequence letter = 0;
-    bool was_expired = false;
-    Time end_time;
-  };
-
   ActivityStats stats_;
-  Edit last_edit_;
   std::uint32_t failure_bits_ = 0;  // a set bit is a failure; bit 0 is the latest attempt
   // A ring buffer. Its strings are reused, so that recording a success allocates no memory.
   std::vector<CompletedTask> completed_;

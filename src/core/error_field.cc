@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/tasks/names/error_field.h"
+#include "core/error_field.h"
 
+#include <utility>
 #include "absl/strings/cord.h"
 
 namespace sluice::core {
@@ -14,6 +15,12 @@ constexpr char kFieldPayload[] = "sluice/field";
 Status WithField(Status status, std::string_view field) {
   status.SetPayload(kFieldPayload, absl::Cord(std::string(field)));
   return status;
+}
+
+Status WithPrefix(std::string_view prefix, Status status) {
+  const std::string field = TakeField(&status);
+  Status prefixed(status.code(), fmt::format("{}: {}", prefix, Message(status)));
+  return field.empty() ? prefixed : WithField(std::move(prefixed), field);
 }
 
 std::string TakeField(Status* status) {
