@@ -128,11 +128,18 @@ export class Tab {
 
   async click(element) {
     this.clicks += 1;
+    // The button of a new dialog ignores clicks while it fades in.
+    await element.evaluate((each) => Promise.allSettled(each.getAnimations().map(({finished}) => finished)));
     await element.click();
   }
 
   async press(name) {
     await this.click(this.button(name));
+  }
+
+  // Waits until the open dialog accepts a click, which it does once its user can have read it.
+  async read() {
+    await this.page.locator('dialog').evaluate((dialog) => Promise.allSettled(dialog.getAnimations({subtree: true}).map((each) => each.finished)));
   }
 
   // Fills in and submits the dialog that the last button opened. With `error`, the dialog must stay open and show it.
@@ -141,8 +148,9 @@ export class Tab {
     await dialog.waitFor();
     for (const [label, value] of Object.entries(fields)) {
       const field = dialog.getByLabel(label, {exact: true});
-      await (typeof value === 'boolean' ? field.setChecked(value) : field.fill(value));
+      await (typeof value === 'boolean' ? this.read().then(() => field.setChecked(value)) : field.fill(value));
     }
+    await this.read();
     const kind = await dialog.evaluate((element) => [...element.querySelectorAll('label, button:last-child')]
         .map((each) => each.textContent.replace(/[\d,]+|s$/g, '')).join());
     if (!checkedDialogs.has(kind)) await this.checkAccessibility('dialog');

@@ -7,12 +7,14 @@ import os from 'node:os';
 import path from 'node:path';
 import {test} from 'node:test';
 
-import {waitUntil} from '../conformance/node/server.mjs';
+import {pause, waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data} from './data.mjs';
 import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
-import {pressTwice, submitInPage, Walk} from './walk.mjs';
+import {holdRequests, pressTwice, submitInPage, tapAt, Walk} from './walk.mjs';
 
-const PHONE = {viewport: {width: 375, height: 667}};
+const PHONE = {viewport: {width: 360, height: 640}, hasTouch: true};
+// The time between two taps, and how long the server takes to respond.
+const DOUBLE_TAPS = [{gapMs: 400, delayMs: 0}, {gapMs: 800, delayMs: 0}, {gapMs: 765, delayMs: 600}];
 const LONG = 'customerwebhooksoftheeuropeanshopsandtheirpartnersandalloftheirsubsidiaries';
 
 async function addLetters(data, count) {
@@ -94,12 +96,33 @@ function replaceValue(input, value) {
   return before;
 }
 
+async function closeDialog(dialog) {
+  await dialog.evaluate((element) => element.close());
+  await dialog.waitFor({state: 'detached'});
+}
+
+// Taps a button, and then the button of the question that it opens, as if that had appeared under the finger. Returns whether the
+// second tap has submitted the question.
+async function confirmsByDoubleTap(button, title, {gapMs, delayMs}) {
+  const page = button.page();
+  const question = page.locator('dialog', {has: page.getByRole('heading', {name: title, exact: true})});
+  await page.evaluate(() => dispatchEvent(new PointerEvent('pointerdown', {pointerType: 'mouse', clientX: -99}))); // ends the last gesture
+  const release = await holdRequests(page);
+  const began = Date.now();
+  await tapAt(began, button);
+  if (!await question.count()) await pause(delayMs);
+  await release();
+  await question.evaluate((element) => element.addEventListener('submit', () => element.classList.add('submitted')));
+  await tapAt(began + gapMs, question.locator('.actions > :last-child'));
+  return await page.locator('dialog:not(.submitted)').count() === 0;
+}
+
 const WRONG_VALUES = [['Headers', 'X Y: 1'], ['Headers', 'Host: shop.test'], ['Topic', 'a/b'], ['Name', 'a/b'], ['Name', 'a:publish'],
                       ['Delay', '1 5s'], ['Created from', '1 5s'], ['Ended before', '2030-02-31']];
 
 const RULES = {
   pages: {
-    'each page fits a window of 375 px': ({page}) => page.locator('main').evaluate(findMisfits),
+    'each page fits a window of 360 px': ({page}) => page.locator('main').evaluate(findMisfits),
     'no page shows the backticks of a sentence of the server': async ({page}) => (await page.locator('main').textContent()).match(/`.*/)?.[0],
   },
   actions: {
@@ -126,16 +149,16 @@ const RULES = {
     },
   },
   dialogs: {
-    'each dialog fits a window of 375 px': ({dialog}) => dialog.evaluate(findMisfits),
+    'each dialog fits a window of 360 px': ({dialog}) => dialog.evaluate(findMisfits),
 
     'each empty field shows what applies without a value': ({dialog}) => dialog.evaluate((element) =>
       [...element.querySelectorAll('input:is([type=text], [type=url]):not([required])')].filter((each) => !each.placeholder).map(({name}) => name)),
 
-    async 'each dialog starts on its first field or on Cancel, and a second Enter does not submit it'({page, dialog}) {
+    async 'each dialog starts on its first text field or on Cancel, and a second Enter does not submit it'({page, dialog}) {
       const startsWell = await dialog.evaluate((element) => {
         window.isSubmitted = false;
         element.addEventListener('submit', () => (window.isSubmitted = true));
-        return document.activeElement === element.querySelector('input:not([type=checkbox]), textarea, select, [type=button]');
+        return document.activeElement === element.querySelector('input:not([type=checkbox]), textarea, [type=button]');
       });
       await page.keyboard.press('Shift+Enter');
       return [!startsWell && 'the focus starts elsewhere', await page.evaluate('window.isSubmitted') && 'Enter submits it'];
@@ -170,6 +193,41 @@ const RULES = {
       return faults;
     },
 
+    async 'a second tap does not answer a question, with a fast or a slow server'({dialog, opener}) {
+      const title = await dialog.getByRole('heading', {level: 2}).textContent();
+      if (!title.endsWith('?') || await dialog.locator('[required]').count()) return [];
+      const isSecondStep = / by (key or )?time$/.test(await opener.textContent());
+      const faults = [];
+      for (const taps of DOUBLE_TAPS) {
+        await closeDialog(dialog);
+        if (isSecondStep) {
+          await opener.dispatchEvent('click');
+          await dialog.dispatchEvent('input');
+        }
+        const first = isSecondStep ? dialog.getByRole('button', {name: 'Count'}) : opener;
+        faults.push(await confirmsByDoubleTap(first, title, taps) && JSON.stringify(taps));
+      }
+      return faults;
+    },
+
+    async 'no dialog opens over another page'({page, dialog, opener}) {
+      await closeDialog(dialog);
+      const release = await holdRequests(page);
+      await opener.dispatchEvent('click');
+      if (await dialog.count()) return release(); // it needs nothing from the server
+      const leave = (how) => page.evaluate((isBack) => new Promise((done) => {
+        addEventListener('hashchange', () => done(), {once: true});
+        if (isBack) history.back();
+        else location.hash = '#/jobs?find=elsewhere';
+      }), how === 'back');
+      await leave();
+      await release();
+      const isOpen = await dialog.count();
+      await leave('back');
+      await page.locator('main[data-updates]').waitFor();
+      return isOpen && 'it opens late';
+    },
+
     async 'a form that is submitted twice sends one request, and stays open if that is refused'({dialog, writes}) {
       await dialog.evaluate((element) => {
         for (const input of element.querySelectorAll('[required]')) input.value ||= input.type === 'url' ? 'http://shop.test/' : 'acme';
@@ -190,9 +248,52 @@ test('every page, action and dialog', async (t) => {
                                         httpRequest: {url: target.url, headers: {'Sluice-Key': 'acme'}}}));
   const {faults, titles} = await withOpenRequest(data, queue, () => new Walk(tab, RULES).run());
   await tab.go('#/find-task?all=1&find=absent');
-  faults['each page fits a window of 375 px'].push(...(await tab.page.locator('main').evaluate(findMisfits)).filter(Boolean));
+  faults['each page fits a window of 360 px'].push(...(await tab.page.locator('main').evaluate(findMisfits)).filter(Boolean));
   for (const [rule, found] of Object.entries(faults)) await t.test(rule, () => assert.deepEqual(found, []));
   assert.ok(titles.length > 40, `only these dialogs: ${titles}`);
+});
+
+test('the question of a seek ignores a second tap, and does not open once its form was closed', async () => {
+  const {tab, pages} = await startShop(PHONE);
+  const dialog = tab.page.locator('dialog');
+  const fillIn = async () => {
+    await tab.button('Seek').dispatchEvent('click');
+    await dialog.getByLabel('Go back by').fill('1h');
+  };
+  await tab.go(pages.subscription);
+  for (const taps of DOUBLE_TAPS) {
+    await fillIn();
+    assert.equal(await confirmsByDoubleTap(tab.button('Continue'), 'Seek billing?', taps), false);
+    await closeDialog(dialog);
+  }
+  await fillIn();
+  const release = await holdRequests(tab.page);
+  await tab.press('Continue');
+  await tab.press('Close');
+  await release();
+  assert.equal(await dialog.count(), 0);
+});
+
+test('a slow double tap runs a job once', async () => {
+  const {tab, pages} = await startShop(PHONE);
+  await tab.go(pages.job);
+  await tab.page.evaluate(() => document.addEventListener('click', () => {
+    window.clicks = (window.clicks ?? 0) + 1;
+  }));
+  const began = Date.now();
+  for (const time of [began, began + 800]) await tapAt(time, tab.button('Run now'));
+  await tab.says('Started a run');
+  assert.equal(await tab.page.evaluate('window.clicks'), 1);
+});
+
+test('the edit of a message does not republish a dead letter that was deleted meanwhile', async () => {
+  const {tab, pages, data} = await startShop();
+  await tab.go(pages.messageLetters);
+  await tab.click(tab.page.getByRole('button', {name: /^Edit Message/}).first());
+  await tab.page.locator('dialog').waitFor();
+  await data.call('POST', '/admin/v1/messages:delete', {subscription: data.subscription('kept'), all: true});
+  await tab.submit('Republish', {Data: 'edited'}, 'no longer exists');
+  assert.equal((await data.explain(data.subscription('billing'))).backlog, 0);
 });
 
 test('a held Enter is one action, and a click on a notice reaches nothing below it', async () => {
@@ -381,7 +482,7 @@ test("a subscription's form names the default backoff, and refuses the own topic
   await tab.go(pages.subscription);
   await tab.press('Edit');
   assert.match(await tab.page.getByLabel('Minimum backoff').getAttribute('placeholder'), /10s/);
-  await tab.submit('Save', {'Dead letter topic': 'orders'}, /^Dead letter topic: .*own topic/);
+  await tab.submit('Save', {'Dead letter topic': 'orders'}, /^Dead letter topic is .*own topic/);
 });
 
 test('deleting a topic or subscription says what depends on it', async () => {

@@ -86,7 +86,7 @@ test('the pages are used by keyboard, on a phone, in the dark', async () => {
   const tab = await open(pageOf('queue', data.queue('retried')), server.address, {colorScheme: 'dark', viewport: {width: 360, height: 700}});
   await tab.button('Edit').focus();
   await tab.page.keyboard.press('Enter');
-  await tab.page.getByRole('dialog').waitFor();
+  await tab.read();
   await tab.checkAccessibility('dialog');
   await tab.page.keyboard.press('Escape');
   await tab.page.getByRole('dialog').waitFor({state: 'detached'});

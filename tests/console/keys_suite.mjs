@@ -112,11 +112,12 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.press('Pause');
   await tab.heading('The key is paused');
   await tab.press('Edit');
-  await tab.submit('Save', {URL: target.url.replace('http', 'ftp')}, /^URL: url/);
+  await tab.submit('Save', {URL: target.url.replace('http', 'ftp')}, /^URL\b(?!: url)/);
   await tab.submit('Save', {URL: `${target.url.replace('127.0.0.1', 'localhost')}/moved?token=hush`, Rate: 'fast'}, /write a rate as/);
   await look(tab, 'key-edit');
   await tab.submit('Save', {'Rate': '50/s', 'Signing secret': 'hooks/2', 'Burst': '7'});
-  await tab.says('Retrying 1 failed task now. To send its dead letters too, press Retry.');
+  await tab.says(/^Saved the settings of .*\. To send its dead letters too, press Retry\.$/);
+  assert.equal(await tab.page.getByText('Retrying 1 failed task now').count(), 0, 'the key is paused');
   await tab.page.locator('#notices').getByText(/Authorization and Cookie/).waitFor();
   await tab.says('/moved?token=********');
   await tab.says("URL, used instead of each task's own until you clear it");

@@ -19,5 +19,7 @@ import './forms_suite.mjs';
 import './lists_suite.mjs';
 import './updates_suite.mjs';
 import './status_suite.mjs';
+import './letters_suite.mjs';
+import './way_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

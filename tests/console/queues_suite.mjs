@@ -61,6 +61,7 @@ test('the keys of a queue are limited, listed and freed', async () => {
   assert.match(await tab.page.getByRole('row').filter({hasText: '<b>customer-1'}).innerText(), /3\s+1 of 1,000.*rate limit, due in/s);
   await tab.checkAccessibility();
   await tab.press('Purge');
+  await tab.read();
   await tab.page.getByLabel('Also abort 2 open requests').check();
   await tab.submit('Purge queue');
   await data.until(queue, ({in_flight: open}) => open === 0);
@@ -167,6 +168,8 @@ test('dead letters are grouped, searched, edited, selected and deleted', async (
   await tab.checkAccessibility();
   await tab.press('Delete 3 with this cause');
   await tab.submit('Delete 3 dead letters');
+  await tab.says('No dead letter has this cause');
+  await tab.press('Show all causes');
   await tab.find('BODY 0');
   await tab.heading('1 task');
   tab.expectErrors(/status of 409/);

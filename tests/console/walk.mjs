@@ -16,6 +16,48 @@ export async function pressTwice(browser, key) {
   }
 }
 
+// Taps the middle of an element at a given time, in milliseconds since 1970. With their own times, two taps are a fixed time apart
+// however slow the machine is. Returns once the page has seen the click.
+export async function tapAt(time, element) {
+  const page = element.page();
+  page.session ??= await page.context().newCDPSession(page);
+  const point = await element.evaluate((each) => {
+    each.scrollIntoView({block: 'nearest'});
+    window.tapped = new Promise((done) => addEventListener('click', () => done(), {capture: true, once: true}));
+    const {x, y, width, height} = each.getBoundingClientRect();
+    return {x: x + width / 2, y: y + height / 2};
+  });
+  await page.session.send('Input.dispatchTouchEvent', {type: 'touchStart', timestamp: time / 1000, touchPoints: [point]});
+  await page.session.send('Input.dispatchTouchEvent', {type: 'touchEnd', timestamp: (time + 30) / 1000, touchPoints: []});
+  await page.evaluate(() => window.tapped);
+}
+
+// Keeps the page's requests from the server. Returns the function that releases them, and waits until the page has no more.
+export async function holdRequests(page) {
+  await page.evaluate(() => {
+    const send = window.fetch;
+    const gate = Promise.withResolvers();
+    let open = 0;
+    window.fetch = async (...request) => {
+      open += 1;
+      try {
+        const response = await gate.promise.then(() => send(...request));
+        const text = await response.text();
+        return {ok: response.ok, status: response.status, text: () => text};
+      } finally {
+        open -= 1;
+      }
+    };
+    window.release = async () => {
+      gate.resolve();
+      do await new Promise((done) => setTimeout(done, 2));
+      while (open);
+      window.fetch = send;
+    };
+  });
+  return () => page.evaluate(() => window.release());
+}
+
 // A rule returns the faults that it finds, if any. The rules of `pages` get the page, and those of `actions` also a button.
 // The rules of `dialogs` get the page, the open dialog, its button, and `writes`. That lists the calls that would have changed
 // something, all of which are refused.

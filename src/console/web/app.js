@@ -3,7 +3,7 @@
 
 import {get, isServerLate, optional, token, unavailableShards} from './api.js';
 import {deadLetters, findLetters} from './dead_letters.js';
-import {errorView} from './dialogs.js';
+import {dropQuestions, errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
 import {job, jobs} from './jobs.js';
 import {key} from './key.js';
@@ -14,6 +14,7 @@ import {message} from './message.js';
 import {nodes} from './nodes.js';
 import {overview} from './overview.js';
 import {mayExplain, mayHere} from './permissions.js';
+import {leavePlace, restorePlace, savePlace} from './place.js';
 import {isAimingAtRow, watchPointer} from './pointer.js';
 import {publicPage} from './public_page.js';
 import {queue} from './queue.js';
@@ -102,9 +103,10 @@ class Visit {
       this.error = {text: messageOf(error), status: error instanceof Problem ? error.status : -1};
     }
     if (!this.isCurrent) return;
-    if (this.error?.status === 401) showLogIn(token.get() !== null);
+    if (this.error?.status === 401) live.logIn();
     else if (isTimed && isAimingAtRow()) return; // the pointer arrived during the load
     draw();
+    if (!this.error) restorePlace();
     main.dataset.updates = String(Number(main.dataset.updates ?? 0) + 1);
   }
 
@@ -222,6 +224,8 @@ function draw() {
 
 /** @param {boolean} wasRefused */
 function showLogIn(wasRefused) {
+  dropQuestions();
+  leavePlace();
   logOut();
   clearNotices();
   letters = 0;
@@ -242,6 +246,8 @@ function openProject(project) {
 }
 
 function open() {
+  dropQuestions();
+  leavePlace();
   const {parameters} = here();
   // A link may name the project. The tab remembers it; the links of the pages do not.
   if ('project' in parameters) {
@@ -256,11 +262,12 @@ function open() {
 
 live.draw = draw;
 live.refresh = () => visit.refresh();
+live.logIn = () => logIn || showLogIn(token.get() !== null);
+history.scrollRestoration = 'manual';
+addEventListener('pagehide', savePlace);
 addEventListener('hashchange', () => {
-  document.querySelector('dialog')?.close();
-  scrollTo(0, 0);
-  main.focus({preventScroll: true});
   open();
+  main.focus({preventScroll: true});
 });
 document.addEventListener('visibilitychange', () => document.hidden || live.isPaused || visit.refresh());
 part('skip').onclick = () => main.focus();

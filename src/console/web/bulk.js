@@ -4,6 +4,7 @@
 
 import {command, query} from './api.js';
 import {ask} from './dialogs.js';
+import {outcome} from './live.js';
 import {may} from './permissions.js';
 import {count, counted, date, fieldProblem, inField, later, parseDuration, Problem} from './text.js';
 import {action} from './widgets.js';
@@ -59,19 +60,21 @@ export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Failed', EXPIRED: '
 
 /** @param {string} event @param {Values} values @returns {import('./dialogs.js').Field[]} */
 export const rangeFields = (event, {from, before}) => [
-  {name: 'from', label: `${event} from`, value: from, placeholder: 'The beginning', hint: 'An age such as 2h, or a time.', isHalf: true},
-  {name: 'before', label: `${event} before`, value: before, placeholder: 'Now', hint: 'Such as 2030-01-31 10:00, in local time.', isHalf: true},
+  {name: 'from', label: `${event} from`, value: from, placeholder: 'The beginning', hint: 'An age such as 2h, or a time today such as 10:00.', isHalf: true},
+  {name: 'before', label: `${event} before`, value: before, placeholder: 'Now', hint: 'Or a date such as 2030-01-31 10:00. Times are local.', isHalf: true},
 ];
 
 /** The values of `rangeFields` in RFC 3339. Ages go by the server's clock. @param {string} queue @param {Values} values */
 export async function rangeOf(queue, {from, before}) {
   const {now} = await query('tasks:history', {queue, page_size: 1});
-  /** @param {string} text */
-  const timeOf = (text) => {
+  const today = later(now, -60 * new Date(now).getTimezoneOffset()).slice(0, 10);
+  /** @param {string} typed */
+  const timeOf = (typed) => {
+    const text = typed.replace(/^\d\d?:/, (hour) => `${today} ${hour.padStart(3, '0')}`);
     if (!/^\d{4}-/.test(text)) return text && later(now, -parseDuration(text));
     const time = new Date(text.includes(':') ? text.replace(' ', 'T') : `${text}T00:00`);
     const day = text.slice(0, 10); // Date reads 31 February as a day in March
-    if (Number.isNaN(time.getTime()) || !new Date(day).toJSON()?.startsWith(day)) throw new Problem(`"${text}" is not a time such as 2030-01-31 10:00.`);
+    if (Number.isNaN(time.getTime()) || !new Date(day).toJSON()?.startsWith(day)) throw new Problem(`"${typed}" is not a time such as 10:00 or 2030-01-31 10:00.`);
     return time.toISOString();
   };
   const range = {from: inField('from', () => timeOf(from)), before: inField('before', () => timeOf(before))};
@@ -105,8 +108,8 @@ function notesOf(kind, sums, keptSince) {
 /** @param {Kind} kind @param {string} queue @param {Values} values @param {Report} report */
 async function select(kind, queue, values, report) {
   // Without an outcome, a replay selects the completed tasks and also counts the failed ones.
-  const outcome = values.outcome === 'COMPLETED' ? '' : values.outcome;
-  const request = {queue, action: kind, key: values.key, outcome, replay_id: values.replay_id, ...(await rangeOf(queue, values))};
+  const ended = values.outcome === 'COMPLETED' ? '' : values.outcome;
+  const request = {queue, action: kind, key: values.key, outcome: ended, replay_id: values.replay_id, ...(await rangeOf(queue, values))};
   /** @type {string[][]} */
   const batches = [];
   const sums = {will_be_skipped: 0, without_request: 0, earlier_replays: 0, failed: 0, never_attempted: 0, redriven: 0, dead_letters: 0};
@@ -154,10 +157,11 @@ function confirmAndApply(kind, queue, {batches, total, notes, key, replayId}) {
         skipped += result.skipped;
         missing += result.missing;
       }
-      return (
+      return outcome(
         `${words.done} ${counted(changed, words.noun)}.` +
-        (skipped ? ` Skipped ${counted(skipped, words.noun)} ${words.skipped}.` : '') +
-        (missing ? ` Skipped ${counted(missing, 'task')} that the history no longer has.` : '')
+          (skipped ? ` Skipped ${counted(skipped, words.noun)} ${words.skipped}.` : '') +
+          (missing ? ` Skipped ${counted(missing, 'task')} that the history no longer has.` : ''),
+        changed >= total,
       );
     },
   });
@@ -175,9 +179,10 @@ async function runBulkAction(kind, queue, preset, key) {
   ];
   /** @type {Awaited<ReturnType<typeof select>> | undefined} */
   let selection;
-  await ask({
+  const result = await ask({
     title: `${verb} ${noun}s${key && ` of ${key}`}`,
     action: 'Count',
+    onlyReads: true,
     fields: [
       ...(key ? [] : [{name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: "A task's Sluice-Key header or, without one, the host and port of its URL."}]),
       ...rangeFields(event, preset),
@@ -188,7 +193,7 @@ async function runBulkAction(kind, queue, preset, key) {
       return '';
     },
   });
-  return selection && confirmAndApply(kind, queue, selection);
+  return result === undefined ? undefined : selection && confirmAndApply(kind, queue, selection);
 }
 
 /** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form

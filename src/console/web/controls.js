@@ -160,13 +160,20 @@ export class Pager {
   show(tokens) {
     this.tokens = tokens;
     this.next = '';
-    live.refresh();
+    return live.refresh();
   }
 
   /** @param {string[]} tokens */
   move(tokens) {
     remember({[this.name]: tokens.join('\n')});
-    this.show(tokens);
+    return this.show(tokens);
+  }
+
+  /** Goes to another page, and shows the top of its list. @param {Event} event of a button below the list @param {string[]} tokens */
+  async turn({target}, tokens) {
+    const list = /** @type {Element} */ (target).closest('.card, .stack');
+    await this.move(tokens);
+    if (list && list.getBoundingClientRect().top < 0) list.scrollIntoView();
   }
 
   restart = () => this.move(['']);
@@ -194,8 +201,8 @@ export class Pager {
         h(
           'div',
           {class: 'actions'},
-          hasEarlier && button('Previous', () => this.move(this.tokens.slice(0, -1))),
-          this.next && button(isEmpty ? 'Search further' : 'Next', () => this.next && this.move([...this.tokens, this.next])),
+          hasEarlier && button('Previous', (event) => this.turn(event, this.tokens.slice(0, -1))),
+          this.next && button(isEmpty ? 'Search further' : 'Next', (event) => this.next && this.turn(event, [...this.tokens, this.next])),
         ),
       )
     );

@@ -4,7 +4,7 @@
 import {optional, queryOverview, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {groupsView, LetterList} from './letter_list.js';
+import {groupsView, LetterList, partialNote} from './letter_list.js';
 import {NO_MATCH} from './lists.js';
 import {address, cache, parameter} from './live.js';
 import {messageLetters} from './message_letters.js';
@@ -18,7 +18,7 @@ import {card, empty, heading, link, refused} from './widgets.js';
  * @typedef {import('./live.js').Page} Page
  */
 
-/** Of each kind. Grouping reads all dead letters of each. */
+/** Of each kind. Grouping reads thousands of dead letters of each. */
 const PAGE_SIZE = 5;
 const GROUPS_SHOWN = 3;
 const GROUPS_MS = 10_000;
@@ -61,6 +61,7 @@ function holderCard(holder, now) {
         : groupsView(sourceOf(name), {...holder, filter: '', now}, GROUPS_SHOWN, (group) =>
             h('a', {class: 'button', href: address('dead-letters', {name, cause: group.key})}, 'Show'),
           ),
+      partialNote(holder),
     ),
   );
 }

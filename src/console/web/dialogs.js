@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Confirmations and forms, as modal dialogs. A dialog stays open with its input until its action has succeeded.
 
-import {h, render} from './dom.js';
+import {h, part, render} from './dom.js';
 import {icon} from './icons.js';
-import {messageOf, notice} from './live.js';
+import {Abandoned, messageOf, needsLogIn, showFailure} from './live.js';
+import {awaitReading} from './pointer.js';
+import {inFormWords, refusedField} from './refusals.js';
 import {inField, Problem} from './text.js';
 
 /**
@@ -16,12 +18,38 @@ import {inField, Problem} from './text.js';
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success. `preview` shows the effect of the input while it is typed.
+ * `onlyReads` marks a form that changes nothing, such as the step before a question. Closing it abandons its `submit`.
  * @typedef {{title: string, text?: string, notes?: string[], quote?: string, fields?: Field[], action: string,
- *   isDangerous?: boolean, submit: (values: Values, report: Report) => Promise<string>,
+ *   isDangerous?: boolean, onlyReads?: boolean, submit: (values: Values, report: Report) => Promise<string>,
  *   preview?: {after: string, view: (values: Values) => Promise<import('./dom.js').Child>}}} Prompt
  */
 
 const PREVIEW_DELAY_MS = 300;
+
+/** Counts what makes an earlier question unwanted: another question, or another page. */
+let turn = 0;
+
+/** Returns a function that tells whether the user is still waiting for the question that begins now. */
+function beginQuestion() {
+  turn += 1;
+  const [own, {hash}] = [turn, location];
+  return () => own === turn && hash === location.hash;
+}
+
+/** Closes the open dialog, and abandons those that still wait for the server. */
+export function dropQuestions() {
+  turn += 1;
+  document.querySelector('dialog')?.close();
+}
+
+/** Wraps all that an action reads before it opens a dialog. If the user has moved on by then, the action ends here.
+ * @template T @param {Promise<T>} reads */
+export async function prepare(reads) {
+  const isWanted = beginQuestion();
+  await reads.catch(() => {});
+  if (!isWanted()) throw new Abandoned();
+  return reads;
+}
 
 /** @param {Field} field @param {Record<string, unknown>} attributes */
 function inputOf({name, type = 'text', value = '', rows, choices, suggestions}, attributes) {
@@ -94,32 +122,15 @@ function fill(choice, fields) {
   }
 }
 
-/** The field that an error is about, if any. The server uses the names of its API, such as `retry_config.min_backoff`, either in
- * the details of the error or only in its message. A message can name several fields, so those that were edited come first.
- * @param {unknown} error @param {Field[]} fields @param {Values} values */
-function blamedField(error, fields, values) {
-  if (!(error instanceof Problem) || ![400, 404, 409].includes(error.status)) return undefined;
-  /** @param {string} text @param {Field[]} among */
-  const firstNamed = (text, among) =>
-    text
-      .replace(/_(.)/g, (_, letter) => letter.toUpperCase())
-      .split(/[\s:=",.]+/)
-      .map((word) => among.find(({name, apiName = name}) => apiName.split('.').pop() === word))
-      .find(Boolean);
-  if (error.status === 409) return firstNamed('name', fields);
-  const edited = fields.filter(({name, value = ''}) => values[name] !== value);
-  return fields.find(({name}) => name === error.field) ?? firstNamed(`${error.field} ${error.message}`, edited) ?? firstNamed(error.field, fields);
-}
-
 /** Shows a problem beside its field, in place of any earlier one. Returns whether the form has that field.
  * @param {HTMLFormElement} form @param {Field[]} fields @param {unknown} [error] */
 function showRefusal(form, fields, error) {
-  const wrong = blamedField(error, fields, valuesOf(form, fields));
+  const wrong = refusedField(error, fields);
   for (const field of fields) {
     const input = /** @type {HTMLElement} */ (form.elements.namedItem(field.name));
     const place = /** @type {HTMLElement} */ (input.parentElement?.querySelector('.refusal'));
     input.ariaInvalid = field === wrong ? 'true' : null;
-    render(place, field === wrong && h('p', {role: 'alert'}, `${field.label}: ${messageOf(error)}`));
+    render(place, field === wrong && h('p', {role: 'alert'}, inFormWords(messageOf(error), fields, field)));
     if (field !== wrong) continue;
     input.focus();
     place.scrollIntoView({block: 'nearest'});
@@ -132,8 +143,9 @@ export const errorView = (text) => text && h('p', {class: 'banner bad', role: 'a
 
 /** Returns the result of `submit`, or nothing if the user cancels. @param {Prompt} prompt @returns {Promise<string | void>} */
 export function ask(prompt) {
-  if (document.querySelector('dialog')) return Promise.resolve(); // two buttons were pressed before the first had opened its dialog
-  const {fields = [], isDangerous, preview} = prompt;
+  if (document.querySelector('dialog[open]')) return Promise.resolve(); // two buttons were pressed before the first had opened its dialog
+  beginQuestion();
+  const {fields = [], isDangerous, onlyReads, preview} = prompt;
   const dialog = document.createElement('dialog');
   // One description for all redraws, which therefore leave the input alone.
   const body = h(
@@ -157,6 +169,11 @@ export function ask(prompt) {
   };
 
   return new Promise((resolve) => {
+    /** @type {Report} */
+    const report = (progress) => {
+      if (onlyReads && !dialog.open) throw new Abandoned();
+      draw('', progress);
+    };
     /** @param {SubmitEvent} event */
     const onsubmit = async (event) => {
       event.preventDefault();
@@ -168,13 +185,14 @@ export function ask(prompt) {
       try {
         const values = valuesOf(form, fields);
         for (const {name, check, value = ''} of fields) inField(name, () => check?.(values[name], value));
-        resolve(await prompt.submit(values, (progress) => draw('', progress)));
+        const result = await prompt.submit(values, report);
+        resolve(onlyReads && !dialog.open ? undefined : result);
         dialog.close();
         dialog.remove(); // before the close event, because another dialog may follow at once
       } catch (error) {
         isBusy = false;
-        if (dialog.open) return draw(showRefusal(form, fields, error) ? '' : messageOf(error));
-        notice(messageOf(error), true);
+        if (dialog.open && !needsLogIn(error)) return draw(showRefusal(form, fields, error) ? '' : inFormWords(messageOf(error), fields));
+        if (dialog.open || !onlyReads) showFailure(error);
         resolve();
       }
     };
@@ -202,13 +220,16 @@ export function ask(prompt) {
     dialog.onchange = (event) => fill(/** @type {HTMLSelectElement} */ (event.target), fields);
     dialog.onclose = () => {
       dialog.remove();
+      if (document.activeElement === document.body) part('main').focus({preventScroll: true}); // its button is gone
       if (!isBusy) resolve();
     };
     draw('');
     document.body.append(dialog);
     dialog.showModal();
+    awaitReading(/** @type {Element} */ (dialog.querySelector('.actions > :last-child')));
     // The Enter that opened the dialog may come twice. It then cancels, or meets a field that ignores it until the form is edited.
-    /** @type {HTMLElement} */ (dialog.querySelector('input:not([type=checkbox]), textarea, select, .actions button')).focus();
+    // A choice does not get the focus, because one arrow key would change it.
+    /** @type {HTMLElement} */ (dialog.querySelector('input:not([type=checkbox]), textarea, .actions button')).focus();
     dialog.onkeydown = (event) => {
       if (event.key === 'Enter' && !isEdited && /** @type {Element} */ (event.target).matches('input, select')) event.preventDefault();
     };
@@ -230,7 +251,9 @@ export async function askIfInDoubt({doubt, ...prompt}) {
   if (begun.has(prompt.title)) return;
   begun.add(prompt.title);
   try {
+    const isWanted = beginQuestion();
     const text = await doubt();
+    if (text && !isWanted()) throw new Problem(`Nothing was started. ${text}`);
     return await (text ? ask({...prompt, text}) : prompt.submit());
   } finally {
     begun.delete(prompt.title);

@@ -104,10 +104,25 @@ function patchChildren(parent, views, selection) {
   return nodes;
 }
 
+/** Where the focus goes if its element is removed, the best place first: a neighbouring row, or else what contained the element.
+ * It never goes to another button, where one more Enter would act on something else. @param {Element} parent */
+function heirsOfFocus(parent) {
+  const heirs = [];
+  for (let each = document.activeElement; each && parent.contains(each); each = each.parentElement) {
+    heirs.push(each, ...(each.matches('tr, li') ? [each.nextElementSibling, each.previousElementSibling] : []));
+  }
+  return /** @type {HTMLElement[]} */ (heirs.filter(Boolean));
+}
+
 /** Makes `children` the content of `parent`. @param {Element} parent @param {...Child} children */
 export function render(parent, ...children) {
   const selection = getSelection();
+  const [focused, ...heirs] = heirsOfFocus(parent);
   shown.set(parent, {nodes: patchChildren(parent, identify(children), selection?.isCollapsed ? null : selection)});
+  const heir = !focused?.isConnected && heirs.find((each) => each.isConnected);
+  if (!heir) return;
+  heir.tabIndex = -1;
+  heir.focus({preventScroll: true});
 }
 
 /** An element of index.html. @param {string} id */

@@ -26,7 +26,7 @@ const columnsOf = (showsKey) => [
 /** @param {Admin.Task} task @param {string} now @param {boolean} showsKey or else its destination */
 const cellsOf = (task, now, showsKey) => [
   task.purged_tasks ? counted(task.purged_tasks, 'task') : taskLink(task),
-  statusBadge(task.state),
+  task.redriven ? h('div', {}, statusBadge(task.state), h('small', {}, 'Redriven')) : statusBadge(task.state),
   !task.key ? '–' : showsKey ? keyLink(parentOf(task.name), task.key) : clipped(task.destination ?? ''),
   task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),
   task.purged_tasks ? '–' : count(task.dispatch_count),
@@ -64,16 +64,20 @@ export class HistoryList {
     this.found = page;
   }
 
-  askForRange = () =>
-    ask({
+  askForRange = async () => {
+    let range = this.range.value;
+    const result = await ask({
       title: 'Filter by time',
       action: 'Apply',
-      fields: rangeFields('Ended', this.range.value),
+      onlyReads: true,
+      fields: rangeFields('Ended', range),
       submit: async (values) => {
-        this.range.choose(await rangeOf(this.queue, values));
+        range = await rangeOf(this.queue, values);
         return '';
       },
     });
+    if (result !== undefined) this.range.choose(range);
+  };
 
   nothing() {
     const {found} = this;

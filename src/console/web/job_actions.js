@@ -2,7 +2,7 @@
 // What can be done with recurring jobs. Each action returns the notice of its result.
 
 import {call, command, explainJob, get, jobPath, post, query} from './api.js';
-import {ask, askIfInDoubt} from './dialogs.js';
+import {ask, askIfInDoubt, prepare} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {go} from './live.js';
@@ -114,7 +114,7 @@ const requestOfJob = ({httpTarget}) => ({...httpTarget, url: httpTarget?.uri});
 
 /** @param {string} name */
 export async function editJob(name) {
-  const before = await get(jobPath(name));
+  const before = await prepare(get(jobPath(name)));
   const target = Object.keys(TARGETS).find((each) => each in before) ?? 'httpTarget';
   return ask({
     title: `Edit ${idOf(name)}`,

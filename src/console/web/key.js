@@ -40,7 +40,7 @@ async function readContext(name, key) {
   const [queue, retrying, letters] = await Promise.all([
     readIf(true, 'sluice.resources.explain', () => explainQueue(name)),
     readIf(error && key.tasks, 'cloudtasks.tasks.list', () => query('tasks:list', {queue: name, key: key?.key, state: 'RETRYING'})),
-    readIf(error && key.dead_letters, 'sluice.deadLetters.list', () => query('dead-letters:list', {queue: name, key: key?.key})),
+    readIf(error && key.dead_letters, 'sluice.deadLetters.list', () => query('dead-letters:list', {queue: name, key: key?.key, allow_partial: true})),
   ]);
   const ofQueue = queue?.last_failure;
   const [failure] = [

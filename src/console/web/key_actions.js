@@ -2,10 +2,11 @@
 // What can be done with one key of a queue. Each action returns the notice of its result.
 
 import {command, query} from './api.js';
-import {ask} from './dialogs.js';
-import {go, warn} from './live.js';
+import {ask, prepare} from './dialogs.js';
+import {go, outcome, warn} from './live.js';
 import {applyChanges, fieldsOf, TEXT} from './settings.js';
 import {count, counted, fieldProblem, idOf, sentence} from './text.js';
+import {waitOf} from './why.js';
 
 const COUNTS = /** @type {const} */ ([
   'made_due', 'redriven', 'erased_tasks', 'erased_dead_letters', 'erased_history', 'name_taken', 'already_replayed', 'unattributed',
@@ -25,7 +26,6 @@ const SETTINGS = [
   },
   {
     name: 'sign',
-    apiName: 'Sluice-Sign',
     label: 'Signing secret',
     kind: TEXT,
     placeholder: "Each task's own",
@@ -48,6 +48,16 @@ const remarksOf = ({now, notes, already_replayed: replayed, name_taken: taken, u
     unattributed && `This does not affect ${counted(unattributed, 'task')} whose key the server cannot tell.`,
   ].filter(Boolean);
 
+/** Whether an action has left nothing out. @param {Admin.KeyChanged} change */
+const isComplete = (change) => !(change.already_replayed || change.name_taken || change.unattributed);
+
+/** Why the tasks that an action has made due are not sent yet, if that is so. @param {Admin.KeyChanged} change */
+function holdOf({key}) {
+  if (key.settings.paused) return 'The key is paused, so nothing is sent until you resume it.';
+  const wait = key.waits.find(({reason}) => ['QUEUE_PAUSED', 'QUEUE_DISABLED', 'HELD'].includes(reason));
+  return wait ? `${waitOf({waits: [wait]}, '')}, so nothing is sent yet.` : '';
+}
+
 /** Repeats the call until the action is complete, and adds up the counts. After an error, it can be run again.
  * @param {'update' | 'pause' | 'resume' | 'retry' | 'erase'} verb @param {import('./api.js').Json} request
  * @param {import('./dialogs.js').Report} [report] */
@@ -67,7 +77,7 @@ async function changeKey(verb, request, report) {
 
 /** @param {string} queue @param {string} key */
 export async function editKey(queue, key) {
-  const before = (await readKey(queue, key))?.settings ?? {};
+  const before = (await prepare(readKey(queue, key)))?.settings ?? {};
   return ask({
     title: `Edit the key ${key}`,
     action: 'Save',
@@ -80,7 +90,7 @@ export async function editKey(queue, key) {
       const done = await changeKey('update', {queue, key, ...changes, clear: paths.filter((name) => !values[name])}, report);
       return (
         `Saved the settings of ${key}.` +
-        (done.made_due ? ` Retrying ${counted(done.made_due, 'failed task')} now.` : '') +
+        (done.made_due && !holdOf(done) ? ` Retrying ${counted(done.made_due, 'failed task')} now.` : '') +
         (done.key.dead_letters ? ' To send its dead letters too, press Retry.' : '')
       );
     },
@@ -95,7 +105,7 @@ export async function setKeyPaused(queue, key, isPaused) {
 
 /** @param {string} queue @param {string} key */
 export async function retryKey(queue, key) {
-  const letters = (await readKey(queue, key))?.dead_letters ?? 0;
+  const letters = (await prepare(readKey(queue, key)))?.dead_letters ?? 0;
   return ask({
     title: `Retry the failed tasks of ${key}?`,
     action: 'Retry',
@@ -104,14 +114,17 @@ export async function retryKey(queue, key) {
       'It does not send tasks that are scheduled for later or were already delivered.',
     async submit(_values, report) {
       const done = await changeKey('retry', {queue, key}, report);
-      return `Retrying ${counted(done.redriven, 'dead letter')} and ${counted(done.made_due, 'waiting task')} now.`;
+      if (!done.redriven && !done.made_due) return outcome('Nothing was retried.', false);
+      const what = `${counted(done.redriven, 'dead letter')} and ${counted(done.made_due, 'waiting task')}`;
+      const hold = holdOf(done);
+      return outcome(hold ? `${what} are ready to be retried. ${hold}` : `Retrying ${what} now.`, !hold && isComplete(done));
     },
   });
 }
 
 /** @param {string} queue @param {string} key */
 export async function eraseKey(queue, key) {
-  const found = await readKey(queue, key);
+  const found = await prepare(readKey(queue, key));
   return ask({
     title: `Erase this key from ${idOf(queue)}?`,
     action: 'Erase key',
@@ -125,9 +138,10 @@ export async function eraseKey(queue, key) {
       if (values.key !== key.trim()) throw fieldProblem('key', 'What you typed does not match the key, so nothing was erased.');
       const done = await changeKey('erase', {queue, key}, report);
       go('queue', {name: queue, tab: 'keys'});
-      return (
+      return outcome(
         `Erased the key ${key} with ${counted(done.erased_tasks, 'task')}, ${counted(done.erased_dead_letters, 'dead letter')} ` +
-        `and ${counted(done.erased_history, 'finished task')}.`
+          `and ${counted(done.erased_history, 'finished task')}.`,
+        isComplete(done),
       );
     },
   });

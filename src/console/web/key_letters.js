@@ -21,8 +21,10 @@ export class KeyLetterList extends LetterList {
     const filter = this.search.value;
     const {now, keys} = await query('keys:list', {queue: source.name, idle: true, key});
     const page = await optional(source.list(filter, '', token, now));
-    this.pager.loaded(token, page.next);
-    this.show({...page, token, filter, total: keys[0]?.dead_letters ?? 0});
+    if (filter !== this.search.value) return; // the next refresh has the new request
+    const total = keys[0]?.dead_letters ?? 0;
+    this.turnTo(page, token, total > 0 && !filter);
+    this.show({...page, token, filter, total});
   }
 
   view() {

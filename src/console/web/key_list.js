@@ -41,7 +41,7 @@ export function keyHeadline(key, now) {
 
 /** @param {Admin.Key} key */
 export const keyRate = ({effective_rate: current, configured_rate: limit}) =>
-  current < limit ? `${rateLimit(current)} of ${rateLimit(limit)}` : rateLimit(limit);
+  current < limit ? `${rateLimit(Number(current.toPrecision(2)))} of ${rateLimit(limit)}` : rateLimit(limit);
 
 /** @param {string} queue @param {Admin.Key} key @param {string} now */
 const cellsOf = (queue, key, now) => [

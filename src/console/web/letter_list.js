@@ -5,7 +5,7 @@ import {optional, rows} from './api.js';
 import {Pager, Portions, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
-import {cache, live, parameter, remember} from './live.js';
+import {cache, live, outcome, parameter, remember} from './live.js';
 import {may} from './permissions.js';
 import {session} from './session.js';
 import {count, counted, idOf} from './text.js';
@@ -15,15 +15,17 @@ import {action, ago, button, card, empty, refused, table, tooltipOf} from './wid
  * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dom.js').Child} Child
  * `which` has the members of a request that select dead letters. `names` or `cause` say the same to the user.
- * @typedef {{which: Json, count: number, names?: string[], cause?: string}} Selection
+ * @typedef {{which: Json, count: number, names?: string[], cause?: string, isPartial?: boolean}} Selection
  * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[]}} Letter  `detail` is shown below the name
- * A queue or subscription with dead letters. `groups` returns `{count, groups: [{key, text, count, time}]}`.
- * `select` returns the `which` of some of these groups, or null if the API cannot express it. It leaves out what arrives later.
+ * What an action has changed. `why` gives a reason for the `refused` ones, and `only` is the name of a single dead letter.
+ * @typedef {{count: number, refused?: number, why?: string, only?: string}} Done
+ * A queue or subscription with dead letters. `groups` returns `{count, is_complete, through, groups: [{key, text, count, time}]}`.
+ * `select` returns the `which` of one group or of all, or null if the API cannot express it. It covers only what was counted.
  * @typedef {{name: string, noun: string, hint: string, consequence: string, columns: import('./widgets.js').Column[],
  *   state: () => Promise<{total: number, now: string}>, groups: (filter: string) => Promise<Json>,
  *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
- *   select: (filter: string, groups: Json[], cause?: string) => Json | null,
- *   redrive: (which: Json) => Promise<string>, remove: (which: Json) => Promise<string>,
+ *   select: (found: Json, cause?: string) => Json | null,
+ *   redrive: (which: Json) => Promise<Done>, remove: (which: Json) => Promise<Done>,
  *   edit: (id: string) => Promise<string | void>, editNeeds: string[]}} Source
  */
 
@@ -32,6 +34,17 @@ const GROUPS_SHOWN = 5;
 const NAMES_SHOWN = 10;
 const SELECTED_MAX = 1000; // of one request
 
+/** Whether the server has counted only the oldest dead letters. @param {Json} found of `source.groups` */
+export const isPartial = (found) => found.is_complete === false;
+
+/** @param {Json} found of `source.groups` */
+export const partialNote = (found) =>
+  isPartial(found) &&
+  h('div', {class: 'foot'}, 'There are too many dead letters to count them all, so these numbers cover only the oldest. Redriving or deleting a group affects only those that were counted.');
+
+/** @param {Selection} selection */
+const notesOf = (selection) => (selection.isPartial ? ['Only the oldest dead letters were counted. Newer ones stay, even if they have the same cause.'] : []);
+
 /** @param {Selection} selection */
 const quoteOf = ({names, cause}) =>
   cause ??
@@ -39,15 +52,30 @@ const quoteOf = ({names, cause}) =>
     names.slice(0, NAMES_SHOWN).join(', ') +
       (names.length > NAMES_SHOWN ? ` and ${count(names.length - NAMES_SHOWN)} more` : ''));
 
+/** Accounts for each dead letter that the question has named. @param {string} text @param {Selection} selection @param {Done} done */
+function resultOf(text, selection, {count: changed, refused: left = 0, why}) {
+  const gone = selection.count - changed - left;
+  const parts = [
+    changed > 0 && text,
+    left > 0 && `Skipped ${counted(left, 'dead letter')}. ${why}`,
+    gone > 0 && `${counted(gone, 'dead letter')} no longer existed. Someone may have redriven or deleted ${gone === 1 ? 'it' : 'them'}.`,
+  ];
+  return outcome(parts.filter(Boolean).join(' '), !left && gone <= 0);
+}
+
 /** @param {Source} source @param {Selection} selection @param {() => void} [then] */
 export function redriveLetters(source, selection, then) {
   const what = counted(selection.count, source.noun);
   return ask({
     title: `Redrive ${what} of ${idOf(source.name)}?`,
     text: source.consequence,
+    notes: notesOf(selection),
     quote: quoteOf(selection),
     action: `Redrive ${what}`,
-    submit: () => source.redrive(selection.which).finally(then),
+    async submit() {
+      const done = await source.redrive(selection.which).finally(then);
+      return resultOf(`Redrove ${counted(done.count, source.noun)}.`, selection, done);
+    },
   });
 }
 
@@ -57,10 +85,14 @@ export function deleteLetters(source, selection, then) {
   return ask({
     title: `Delete ${what} of ${idOf(source.name)}?`,
     text: 'Deleted dead letters cannot be restored.',
+    notes: notesOf(selection),
     quote: quoteOf(selection),
     action: `Delete ${what}`,
     isDangerous: true,
-    submit: () => source.remove(selection.which).finally(then),
+    async submit() {
+      const done = await source.remove(selection.which).finally(then);
+      return resultOf(`Deleted ${done.only ? `the dead letter ${done.only}` : counted(done.count, 'dead letter')}.`, selection, done);
+    },
   });
 }
 
@@ -74,11 +106,12 @@ export const groupsView = (source, found, shownMax, show, then) =>
     rows(found.groups)
       .slice(0, shownMax)
       .map((group) => {
-        const which = source.select(found.filter, [group], group.key);
+        const which = source.select(found, group.key);
         const selection = which && {
           which,
           count: group.count,
           cause: group.text + (found.filter && `, matching "${found.filter}"`),
+          isPartial: isPartial(found),
         };
         return h(
           'li',
@@ -115,6 +148,9 @@ export const groupsView = (source, found, shownMax, show, then) =>
       }),
   );
 
+/** @param {Json} found of `source.groups` @param {string} cause @returns {Json | undefined} */
+const groupOf = (found, cause) => rows(found.groups).find((group) => group.key === cause);
+
 export class LetterList {
   pager = new Pager();
   /** The key of the group that the table shows; empty: all. */
@@ -122,6 +158,7 @@ export class LetterList {
   /** Names by id. @type {Map<string, string>} */
   selected = new Map();
   portions = new Portions();
+  isSearching = false;
   /** @type {Json} */
   found = {};
   /** @type {ReturnType<typeof cache<Json>>} */
@@ -150,14 +187,22 @@ export class LetterList {
       source,
       pager: {token},
       search: {value: filter},
+      cause,
     } = this;
     const {total, now} = await source.state();
     const grouped = await this.cached(`${total} ${filter}`, () => optional(source.groups(filter)));
-    if (this.cause && !rows(grouped.groups).some((group) => group.key === this.cause)) this.cause = '';
-    const {cause} = this;
     const page = grouped.refusal ? {letters: [], next: ''} : await source.list(filter, cause, token, now);
-    this.pager.loaded(token, page.next);
+    if (filter !== this.search.value || cause !== this.cause) return; // the next refresh has the new request
+    this.turnTo(page, token, (cause ? groupOf(grouped, cause)?.count : grouped.count) > 0);
     this.show({...grouped, ...page, token, filter, cause, now, total});
+  }
+
+  /** One call reads only a part of the dead letters. If a match is known to exist, the list searches on by itself.
+   * @param {{letters?: Letter[], next?: string}} page @param {string} token @param {boolean} hasMatch */
+  turnTo(page, token, hasMatch) {
+    this.pager.loaded(token, page.next);
+    this.isSearching = hasMatch && Boolean(page.next) && !rows(page.letters).length;
+    if (this.isSearching) this.pager.skip();
   }
 
   /** Takes a page that was loaded. What has left that page was redriven, edited or deleted, so it is no longer selected.
@@ -225,40 +270,31 @@ export class LetterList {
 
   causes() {
     const {source, found} = this;
-    const groups = rows(found.groups);
+    // The buttons of other causes would seem to belong to the chosen one.
+    const groups = rows(found.groups).filter((group) => !found.cause || group.key === found.cause);
     const groupsShown = GROUPS_SHOWN * 4 ** (this.portions.count - 1);
-    const which = groups.length > 1 && source.select(found.filter, found.other_count ? [{time: found.now}] : groups);
+    const which = groups.length > 1 && source.select(found);
     /** @param {Json} group */
-    const show = (group) =>
-      groups.length > 1 &&
-      group.key &&
-      h(
-        'button',
-        {
-          type: 'button',
-          'aria-pressed': String(group.key === found.cause),
-          onclick: () => this.choose(group.key === found.cause ? '' : group.key),
-        },
-        'Show only these',
-      );
+    const show = (group) => groups.length > 1 && group.key && button('Show only these', () => this.choose(group.key));
+    const missing = `${isPartial(found) ? 'None of the oldest dead letters' : 'No dead letter'} ${found.filter ? 'matches this search' : 'has this cause'}`;
     return card(
       'By cause',
       [
         which &&
-          this.bulk(`all ${count(found.count)}`, {
+          this.bulk(`${isPartial(found) ? 'these' : 'all'} ${count(found.count)}`, {
             which,
             count: found.count,
-            cause: found.filter ? `All that match "${found.filter}"` : undefined,
+            cause: found.filter ? `Those that match "${found.filter}"` : undefined,
+            isPartial: isPartial(found),
           }),
+        found.cause && button('Show all causes', () => this.choose('')),
         this.search.view(),
       ],
-      groups.length
-        ? groupsView(source, found, groupsShown, show, this.restart)
-        : empty('search', 'No dead letter matches this search'),
+      groups.length ? groupsView(source, {...found, groups}, groupsShown, show, this.restart) : !found.letters.length && empty('search', missing),
       found.other_count > 0 &&
+        !found.cause &&
         h('div', {class: 'foot'}, `Not shown: ${counted(found.other_count, 'dead letter')} with rarer causes. Use the search to find them.`),
-      found.is_complete === false &&
-        h('div', {class: 'foot'}, 'There are too many dead letters to count them all. Redriving or deleting a group affects only those that were counted.'),
+      partialNote(found),
       groups.length > groupsShown &&
         h(
           'div',
@@ -293,7 +329,7 @@ export class LetterList {
           {title: 'Actions', style: 'tools'},
         ],
         letters.map((letter) => this.row(letter)),
-        empty('search', 'No dead letter matches on this page'),
+        empty('search', this.isSearching ? 'Searching…' : 'No dead letter matches on this page'),
       ),
       this.pager.view(null, !letters.length),
     );
@@ -308,10 +344,14 @@ export class LetterList {
         {class: 'card'},
         empty('check', 'No dead letters', `A ${source.noun} appears here when it has failed and is no longer retried.`),
       );
-    const total = rows(found.groups).find((group) => found.cause && group.key === found.cause)?.count ?? found.count;
-    return [
-      this.causes(),
-      (found.count > 0 || found.next) && this.listCard(`${counted(total, source.noun)}${found.cause && ' with this cause'}`),
-    ];
+    const matches = found.cause ? (groupOf(found, found.cause)?.count ?? 0) : found.count;
+    const isFiltered = found.cause || found.filter;
+    const title = !isFiltered
+      ? counted(isPartial(found) ? found.total : matches, source.noun)
+      : matches
+        ? `${isPartial(found) ? 'At least ' : ''}${counted(matches, source.noun)}${found.cause && ' with this cause'}`
+        : `Matching ${source.noun}s`;
+    const mayHaveMatches = matches > 0 || found.letters.length > 0 || isPartial(found);
+    return [this.causes(), mayHaveMatches && this.listCard(title)];
   }
 }

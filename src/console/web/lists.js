@@ -10,7 +10,7 @@ import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session, shownProjects} from './session.js';
 import {DeliveryRates, queueTable, stateBadge, subscriptionTable, topicLink} from './tables.js';
-import {capitalised, count, counted, durationText, idOf, Problem, rate} from './text.js';
+import {capitalised, count, counted, durationText, idOf, Problem, rateLimit} from './text.js';
 import {action, ago, empty, heading, nameCell, searchLink, table} from './widgets.js';
 
 /**
@@ -161,7 +161,7 @@ async function topicCells(name) {
 const DETAILS = {
   queue: () => [
     [{title: 'State', style: 'wide'}, {title: 'Rate limit', style: 'n'}],
-    ({state, rateLimits}) => [stateBadge(state), rate(rateLimits.maxDispatchesPerSecond)],
+    ({state, rateLimits}) => [stateBadge(state), rateLimit(rateLimits.maxDispatchesPerSecond)],
   ],
   subscription: () => [
     [{title: 'Topic', style: 'wide'}, {title: 'Delivery'}],

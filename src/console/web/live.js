@@ -16,7 +16,7 @@ const NOTICE_MS = 8000;
 const NOTICES_MAX = 3;
 
 /** app.js sets the functions. `draw` shows a change that needs nothing from the server. */
-export const live = {draw: () => {}, refresh: async () => {}, isPaused: false};
+export const live = {draw: () => {}, refresh: async () => {}, logIn: () => {}, isPaused: false};
 
 let actionCount = 0;
 /** @type {{key: number, text: string, tone: 'good' | 'warn' | 'bad'}[]} */
@@ -62,6 +62,26 @@ export const notice = (text, isError = false) => addNotice(text, isError ? 'bad'
 /** Shows a reservation about a success until it is dismissed. @param {string} text */
 export const warn = (text) => addNotice(text, 'warn');
 
+/** The result of an action. Only a complete success gets the green notice; anything else stays as a warning.
+ * @param {string} text @param {boolean} isComplete */
+export function outcome(text, isComplete) {
+  if (isComplete) return text;
+  warn(text);
+  return '';
+}
+
+/** Ends an action that has changed nothing, and whose user has turned to something else. */
+export class Abandoned extends Error {}
+
+/** @param {unknown} error */
+export const needsLogIn = (error) => error instanceof Problem && error.status === 401;
+
+/** Shows why an action has failed. @param {unknown} error */
+export function showFailure(error) {
+  if (needsLogIn(error)) live.logIn();
+  else if (!(error instanceof Abandoned)) notice(messageOf(error), true);
+}
+
 export const clearNotices = () => showNotices([]);
 
 /** Runs a button's action and shows its result. @param {() => Promise<string | void>} action */
@@ -71,7 +91,7 @@ export async function act(action) {
     const text = await action();
     if (text) notice(text);
   } catch (error) {
-    notice(messageOf(error), true);
+    showFailure(error);
   }
   actionCount += 1;
   if (location.hash === hash) await live.refresh(); // otherwise the next page is about to open
@@ -113,5 +133,5 @@ export const parameter = (name) => here().parameters[name] ?? '';
 /** Records a choice in the address, so that links and the Back button keep it. @param {Record<string, string>} changes */
 export function remember(changes) {
   const {page, parameters} = here();
-  history.replaceState(null, '', address(page, {...parameters, ...changes}));
+  history.replaceState(history.state, '', address(page, {...parameters, ...changes}));
 }

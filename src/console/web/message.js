@@ -44,6 +44,7 @@ const STATES = {
   EXPIRED: ['Expired', 'calm'],
   LETTER_GONE: ['Dead letter removed', 'calm'],
   NOT_STORED: ['Not stored', 'calm'],
+  REDRIVEN_TO_OTHER: ['Not received', 'calm'],
   BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
 };
 

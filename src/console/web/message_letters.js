@@ -2,11 +2,11 @@
 // Dead letters of subscriptions: the backlog of a subscription of their dead letter topic.
 
 import {command, explainSubscription, get, pubsubPath, query, rows} from './api.js';
-import {ask} from './dialogs.js';
+import {ask, prepare} from './dialogs.js';
 import {act, address, go} from './live.js';
 import {preview} from './payload.js';
 import {publishMessage} from './pubsub_actions.js';
-import {capitalised, count, counted, fromBase64, idOf, justAfter, placeOf, Problem, toBase64} from './text.js';
+import {capitalised, count, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
 import {ago, button, link} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -33,7 +33,7 @@ export const causeOf = ({attributes = {}}) => attributes[`${SOURCE}DeliveryError
 export const lettersButton = (text, source, topic, find = '') =>
   button(text, () =>
     act(async () => {
-      const holders = rows((await get(`${pubsubPath(topic)}/subscriptions`)).subscriptions);
+      const holders = rows((await prepare(get(`${pubsubPath(topic)}/subscriptions`))).subscriptions);
       if (holders.length === 1) go('dead-letters', {name: holders[0], cause: source, find});
       else go('topic', {name: topic});
     }),
@@ -43,15 +43,27 @@ export const lettersButton = (text, source, topic, find = '') =>
 export const ownAttributes = (message) =>
   Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE) && key !== 'SluiceOriginalMessage'));
 
-/** @param {string} subscription @param {string} id @param {() => void} [then] */
-async function edit(subscription, id, then) {
+/** @param {string} subscription @param {string} id */
+async function readLetter(subscription, id) {
   const {
     messages: [message],
   } = await query('messages:peek', {subscription, page_size: 1, after: String(BigInt(id) - 1n)});
   if (message?.message_id !== id) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
+  return message;
+}
+
+/** @param {string} subscription @param {string} id */
+async function readForEdit(subscription, id) {
+  const message = await readLetter(subscription, id);
   const text = fromBase64(message.data)?.replace(/\r\n?/g, '\n');
   if (text === undefined || !sourceOf(message)) throw new Problem('The console cannot edit this message, because its data is binary or it is not a dead letter.');
   const {topic} = await get(pubsubPath(sourceOf(message)));
+  return {message, text, topic};
+}
+
+/** @param {string} subscription @param {string} id @param {() => void} [then] */
+async function edit(subscription, id, then) {
+  const {message, text, topic} = await prepare(readForEdit(subscription, id));
   /** Kept, so that submitting again after a failed deletion publishes no second message. @type {string | undefined} */
   let published;
   return ask({
@@ -62,6 +74,7 @@ async function edit(subscription, id, then) {
       `This publishes a new message to ${idOf(topic)} and deletes the dead letter. ` +
       'Unlike a redrive, it reaches every subscription of that topic.',
     async submit({data}) {
+      if (!published) await readLetter(subscription, id); // someone may have deleted it while the form was open
       published ??= await publishMessage(topic, {
         data: data === text ? message.data : toBase64(data),
         orderingKey: message.ordering_key,
@@ -106,42 +119,41 @@ export const messageLetters = (subscription, then) => ({
   async list(filter, source, token, now) {
     const found = await query('messages:peek', {
       subscription,
-      filter: filter || idOf(source),
+      filter,
+      source,
       page_size: PAGE_SIZE,
       after: token,
     });
     return {
       next: found.next_after,
-      letters: rows(found.messages)
-        .filter((each) => !source || sourceOf(each) === source)
-        .map((message) => ({
-          id: message.message_id,
-          name: `Message ${message.message_id}`,
-          href: address('message', {name: subscription, id: message.message_id}),
-          cells: [
-            preview(message.data),
-            sourceOf(message) ? link('subscription', sourceOf(message)) : '–',
-            count(deliveriesOf(message)),
-            ago(message.publish_time, now),
-          ],
-        })),
+      letters: rows(found.messages).map((message) => ({
+        id: message.message_id,
+        name: `Message ${message.message_id}`,
+        href: address('message', {name: subscription, id: message.message_id}),
+        cells: [
+          preview(message.data),
+          sourceOf(message) ? link('subscription', sourceOf(message)) : '–',
+          count(deliveriesOf(message)),
+          ago(message.publish_time, now),
+        ],
+      })),
     };
   },
-  select(filter, groups, source) {
-    if (source === '') return null;
-    return {source, filter, all: !source && !filter, published_before: justAfter(groups.map(({time}) => time))};
+  select({filter, through}, source) {
+    if (source === '' || !through) return null;
+    return {source, filter, all: !source && !filter, through};
   },
   async redrive(which) {
     const done = await command('messages:redrive', {subscription, ...which});
     const [refusal] = rows(done.refused);
     if (refusal && !done.redriven) throw new Problem(`Message ${refusal.id} was not redriven: ${refusal.text}`);
     then?.();
-    return `Redrove ${counted(done.redriven, 'message')}.${refusal ? ` Some could not be redriven, such as message ${refusal.id}: ${refusal.text}` : ''}`;
+    return {count: done.redriven, refused: done.refused_count, why: refusal && `Message ${refusal.id} was refused: ${refusal.text}.`};
   },
   async remove(which) {
     const done = await command('messages:delete', {subscription, ...which});
     then?.();
-    return `Deleted ${counted(done.deleted, 'dead letter')}.`;
+    return {count: done.deleted};
   },
   edit: (id) => edit(subscription, id, then),
   editNeeds: ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete'],

@@ -115,8 +115,9 @@ export class Tail {
   });
   filter = this.search.value;
 
-  /** @param {() => Promise<string>} topic */
-  constructor(topic) {
+  /** @param {() => Promise<string>} topic @param {string} [subscription] leaves out what was redriven for another one */
+  constructor(topic, subscription) {
+    this.subscription = subscription;
     this.findTopic = topic;
     this.topic = '';
   }
@@ -154,7 +155,8 @@ export class Tail {
     // A topic that was created again has no last id until its first message.
     const isReplaced = BigInt(page.last_id) < BigInt(this.after);
     if (filter !== this.filter || isReplaced) Object.assign(this, {filter, messages: [], skipped: 0});
-    this.messages = [...rows(page.messages).reverse(), ...this.messages].filter(
+    const own = rows(page.messages).filter(({redriven_to: to}) => !to || !this.subscription || to === this.subscription);
+    this.messages = [...own.reverse(), ...this.messages].filter(
       (message, i) => i < TAIL_ROWS_MAX || this.open.has(message.message_id),
     );
     this.skipped += Number(page.skipped ?? 0);

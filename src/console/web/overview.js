@@ -18,7 +18,7 @@ import {spaceCard} from './space.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
 import {count, counted, idOf, placeOf, Problem, sentence} from './text.js';
 import {welcome} from './welcome.js';
-import {failingKeyLinks, headlineOf, heldBanner, isHeld, statusBadge, statusOf, troubledKeysLine} from './why.js';
+import {failingKeyLinks, hasUnnamedKeys, headlineOf, heldBanner, isHeld, statusBadge, statusOf, troubledKeysLine} from './why.js';
 import {action, badge, button, card, clipped, empty, heading, keyLink, link} from './widgets.js';
 
 const ROWS_MAX = 8;
@@ -28,7 +28,7 @@ const ROWS_READ = 25;
 const ROWS_READ_MAX = 500;
 const NODES_MS = 10_000;
 /** Dead letters come before a pause, which somebody has chosen. */
-const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'ERRORS', 'THROTTLED', 'HEALTHY', 'PAUSED'];
+const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'ERRORS', 'UNRESPONSIVE', 'KEY_HELD', 'THROTTLED', 'NO_TOPIC', 'HEALTHY', 'PAUSED'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
 
@@ -78,11 +78,14 @@ function attentionItem(row) {
         ? troubledKeysLine(row)
         : isTroubled(row)
           ? headlineOf(row)
-          : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
+          : row.topic && !sources
+            ? 'It has a backlog, and its topic is a dead letter topic'
+            : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
       row.failing_key_count
         ? [row.status === 'PAUSED' ? '. Failing: ' : ': ', failingKeyLinks(row)]
         : row.status === 'FAILING' && failure?.key && [', last for the key ', keyLink(row.name, failure.key)],
       words && clipped(words),
+      !isAboutKeys && hasUnnamedKeys(row) && h('p', {}, troubledKeysLine(row)),
     ),
     h('div', {}, letters > 0 && link('dead-letters', row.name, [counted(letters, 'dead letter'), icon('next')])),
   );

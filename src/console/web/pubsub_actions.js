@@ -3,7 +3,7 @@
 
 import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, optional, post, pubsubPath, query, rows} from './api.js';
 import {backlogDependents, subscriptionDependents, topicDependents} from './dependents.js';
-import {ask} from './dialogs.js';
+import {ask, prepare} from './dialogs.js';
 import {go, messageOf, warn} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {defaultProject} from './session.js';
@@ -144,7 +144,7 @@ export const createTopic = () =>
 
 /** @param {string} name */
 export async function editTopic(name) {
-  const before = await get(pubsubPath(name));
+  const before = await prepare(get(pubsubPath(name)));
   return ask({
     title: `Edit ${idOf(name)}`,
     action: 'Save',
@@ -158,7 +158,7 @@ export async function editTopic(name) {
 
 /** @param {string} name */
 export async function deleteTopic(name) {
-  const [{subscriptions, snapshots}, notes] = await Promise.all([explainTopic(name), topicDependents(name)]);
+  const [{subscriptions, snapshots}, notes] = await prepare(Promise.all([explainTopic(name), topicDependents(name)]));
   if (snapshots) notes.push(`It has ${counted(snapshots, 'snapshot')}, to which new subscriptions can then no longer seek.`);
   return remove('topic', name, subscriptions ? `. Its ${counted(subscriptions, 'subscription')} will receive no more messages.` : '.', notes);
 }
@@ -242,7 +242,7 @@ function subscriptionOf(project, values, before, current) {
 /** @param {string} [topic] */
 export async function createSubscription(topic) {
   const project = topic ? projectOf(topic) : defaultProject();
-  const topics = await idsIn(project, 'topics');
+  const topics = await prepare(idsIn(project, 'topics'));
   return ask({
     title: 'Create a subscription',
     action: 'Create subscription',
@@ -296,7 +296,7 @@ const pushOf = ({pushConfig}) => ({url: pushConfig?.pushEndpoint, oidcToken: pus
 
 /** @param {string} name */
 export async function editSubscription(name) {
-  const before = await get(pubsubPath(name));
+  const before = await prepare(get(pubsubPath(name)));
   const [endpoint, ...others] = fieldsOf(SUBSCRIPTION_SETTINGS, before);
   return ask({
     title: `Edit ${idOf(name)}`,
@@ -315,23 +315,29 @@ export async function editSubscription(name) {
   });
 }
 
+/** @param {string} name @param {(subscription: Admin.Subscription) => Promise<string[]>} dependents */
+async function readBacklog(name, dependents) {
+  const subscription = await explainSubscription(name);
+  return {backlog: subscription.backlog, notes: await dependents(subscription)};
+}
+
 /** @param {string} name */
 export async function deleteSubscription(name) {
-  const subscription = await explainSubscription(name);
-  return remove('subscription', name, `, with its backlog of ${counted(subscription.backlog, 'message')}.`, await subscriptionDependents(subscription));
+  const {backlog, notes} = await prepare(readBacklog(name, subscriptionDependents));
+  return remove('subscription', name, `, with its backlog of ${counted(backlog, 'message')}.`, notes);
 }
 
 /** @param {string} name */
 export async function purgeSubscription(name) {
-  const subscription = await explainSubscription(name);
+  const {backlog, notes} = await prepare(readBacklog(name, backlogDependents));
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge subscription',
     isDangerous: true,
     text:
       `This acknowledges the whole backlog of ${idOf(name)} in ${projectOf(name)} without delivering it, now ` +
-      `${counted(subscription.backlog, 'message')}. Other subscriptions are not affected.`,
-    notes: await backlogDependents(subscription),
+      `${counted(backlog, 'message')}. Other subscriptions are not affected.`,
+    notes,
     async submit() {
       await post(`${pubsubPath(name)}:seek`, {time: later((await explainSubscription(name)).now, 1)});
       return `Purged ${idOf(name)}.`;
@@ -352,12 +358,13 @@ async function describeSeek(subscription, target) {
 
 /** @param {string} name */
 export async function seek(name) {
-  const [{backlog}, snapshots] = await Promise.all([explainSubscription(name), idsIn(projectOf(name), 'snapshots')]);
+  const [{backlog}, snapshots] = await prepare(Promise.all([explainSubscription(name), idsIn(projectOf(name), 'snapshots')]));
   /** @type {Json} */
   let target = {};
   const effect = await ask({
     title: `Seek ${idOf(name)}`,
     action: 'Continue',
+    onlyReads: true,
     text:
       `${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. Messages from before the point that you choose are acknowledged without being delivered. ` +
       'Later messages are delivered again, if the subscription or its topic has retained them.',

@@ -8,14 +8,14 @@ import {Tabs} from './controls.js';
 import {h} from './dom.js';
 import {HistoryList} from './history_list.js';
 import {KeyList} from './key_list.js';
-import {LetterList} from './letter_list.js';
+import {isPartial, LetterList} from './letter_list.js';
 import {address, cache, parameter} from './live.js';
 import {createTask, deleteQueue, editQueue, purgeQueue, QUEUE_SETTINGS, setRunning} from './queue_actions.js';
 import {settingsTab} from './settings.js';
 import {taskLetters} from './task_letters.js';
 import {TaskList} from './task_list.js';
-import {count, counted, idOf, placeOf, rate} from './text.js';
-import {causeList, evidence, failingKeyLinks, headlineOf, lacksEventsTopic, reasonLine, statusBadge, statusOf, toneOf, troubledKeysLine, waitsForReceiver, whyPanel} from './why.js';
+import {count, counted, idOf, placeOf, rate, rateLimit} from './text.js';
+import {causeList, evidence, failingKeyLinks, hasUnnamedKeys, headlineOf, lacksEventsTopic, reasonLine, statusBadge, statusOf, toneOf, troubledKeysLine, waitsForReceiver, whyPanel} from './why.js';
 import {action, ago, heading, keyLink, link, searchLink} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
@@ -37,7 +37,7 @@ function causesOf(queue) {
   const lines = [...queue.warnings, ...queue.waits]
     .filter((each) => !harmless.some(({key}) => key === each.key))
     .map((each) => [reasonLine(each, queue.now), each.reason === 'KEYS_FAILING' && [' Affected: ', failingKeyLinks(queue)]]);
-  if (queue.troubled_key_count && !isFailing) lines.unshift([troubledKeysLine(queue)]);
+  if (hasUnnamedKeys(queue)) lines.unshift([troubledKeysLine(queue)]);
   if (isFailing && !queue.failing_key_count) return [failuresLine(queue), ...lines];
   return lines.length ? lines : ['The next task is about to be sent.'];
 }
@@ -51,6 +51,7 @@ class Queue {
   queue = notLoaded();
   /** The largest group of dead letters. @type {Json | undefined} */
   group = undefined;
+  isGroupPartial = false;
   /** @type {ReturnType<typeof cache<Json>>} */
   cached = cache(GROUPS_MS);
   /** @type {Tabs} */
@@ -67,13 +68,14 @@ class Queue {
 
   async load() {
     const [queue] = await Promise.all([explainQueue(this.name), this.charts.load(), this.tabs.load()]);
-    // Grouping reads all dead letters, so it is repeated only when their number has changed by a tenth.
+    // Grouping reads thousands of dead letters, so it is repeated only when their number has changed by a tenth.
     const groups = queue.dead_letters
       ? await this.cached(String(Math.round(10 * Math.log(queue.dead_letters))), () =>
           optional(taskLetters(this.name).groups('')),
         )
       : {};
     this.group = rows(groups.groups)[0];
+    this.isGroupPartial = isPartial(groups);
     this.queue = queue;
   }
 
@@ -99,7 +101,7 @@ class Queue {
           ]),
         group &&
           evidence(
-            `${counted(queue.dead_letters, 'dead letter')}${group.count < queue.dead_letters ? ', most often' : ''}`,
+            `${counted(queue.dead_letters, 'dead letter')}${this.isGroupPartial ? ', among the oldest most often' : group.count < queue.dead_letters ? ', most often' : ''}`,
             group.text,
             link('dead-letters', name, 'Review and redrive'),
           ),
@@ -145,7 +147,7 @@ class Queue {
         rateTitle: 'Succeeded',
         latencyTitle: 'Latency',
         rateNote:
-          queue.status === 'THROTTLED' ? `throttled to ${rate(queue.effective_rate)} of ${rate(limit)}` : `limit ${rate(limit)}`,
+          queue.status === 'THROTTLED' ? `throttled to ${rate(queue.effective_rate)} of ${rateLimit(limit)}` : `limit ${rateLimit(limit)}`,
         latencyNote: `${count(queue.in_flight)} of ${count(queue.max_concurrent_dispatches)} in flight`,
       }),
       this.tabs.view({'tasks': queue.tasks, 'dead-letters': queue.dead_letters}, this.bulkButtons()),

@@ -2,7 +2,7 @@
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
 import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, pathOf, post, tasksPath} from './api.js';
-import {ask, askIfInDoubt} from './dialogs.js';
+import {ask, askIfInDoubt, prepare} from './dialogs.js';
 import {go, warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
@@ -44,7 +44,7 @@ export const createQueue = async () =>
       idField('webhooks'),
       projectField(defaultProject()),
       LOCATION_FIELD,
-      await presetField(QUEUE_SETTINGS),
+      await prepare(presetField(QUEUE_SETTINGS)),
       ...fieldsOf(QUEUE_SETTINGS),
     ],
     async submit(values) {
@@ -65,11 +65,11 @@ const hasDerivedBurst = ({rateLimits: {maxBurstSize, maxDispatchesPerSecond: rat
 
 /** @param {string} name */
 export async function editQueue(name) {
-  const before = await get(tasksPath(name));
+  const [before, preset] = await prepare(Promise.all([get(tasksPath(name)), presetField(QUEUE_SETTINGS)]));
   return ask({
     title: `Edit ${idOf(name)}`,
     action: 'Save',
-    fields: [await presetField(QUEUE_SETTINGS), ...fieldsOf(QUEUE_SETTINGS, before)],
+    fields: [preset, ...fieldsOf(QUEUE_SETTINGS, before)],
     async submit(values) {
       const current = await getAgain(tasksPath(name), before); // an update would create a queue that was deleted meanwhile
       const {
@@ -93,7 +93,7 @@ export async function setRunning(name, isRunning) {
 
 /** @param {string} name */
 export async function purgeQueue(name) {
-  const {tasks, in_flight} = await explainQueue(name);
+  const {tasks, in_flight} = await prepare(explainQueue(name));
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge queue',
@@ -109,7 +109,7 @@ export async function purgeQueue(name) {
 
 /** @param {string} name */
 export async function deleteQueue(name) {
-  const queue = await explainQueue(name);
+  const queue = await prepare(explainQueue(name));
   return ask({
     title: `Delete ${idOf(name)}?`,
     action: 'Delete queue',
@@ -131,6 +131,7 @@ export const requestFields = (request) => [
   {name: 'url', label: 'URL', type: 'url', value: request.url, required: true, placeholder: 'https://example.com/hooks'},
   {
     name: 'method',
+    apiName: 'httpMethod',
     label: 'Method',
     value: request.method ?? 'POST',
     choices: Object.fromEntries(METHODS.map((each) => [each, each])),

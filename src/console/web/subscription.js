@@ -80,7 +80,7 @@ class Subscription {
   /** @type {Tabs} */
   tabs = new Tabs({
     backlog: ['Backlog', () => new Backlog(this.name, () => this.subscription), ['sluice.messages.peek', this.name]],
-    tail: ['Live tail', () => new Tail(async () => (await explainSubscription(this.name)).topic), ['sluice.messages.peek']],
+    tail: ['Live tail', () => new Tail(async () => (await explainSubscription(this.name)).topic, this.name), ['sluice.messages.peek']],
     receivers: ['Receivers', () => ({load: async () => {}, view: () => receiversView(this.subscription)})],
     settings: ['Settings', () => settingsTab(SUBSCRIPTION_SETTINGS, () => pubsubPath(this.name)), ['pubsub.subscriptions.get', this.name]],
   });

@@ -3,7 +3,7 @@
 
 import {h} from './dom.js';
 import {setRunning} from './queue_actions.js';
-import {between, capitalised, count, idOf, rate, span} from './text.js';
+import {between, capitalised, count, idOf, rate, rateLimit, span} from './text.js';
 import {headlineOf, statusBadge, statusOf} from './why.js';
 import {action, badge, link, nameCell, table} from './widgets.js';
 
@@ -44,7 +44,7 @@ export const queueTable = (queues, otherwise) =>
           headlineOf(row),
           figure(row.tasks),
           figure(row.in_flight),
-          [queueRate(row), h('small', {}, `of ${rate(row.max_dispatches_per_second)}`)],
+          [queueRate(row), h('small', {}, `of ${rateLimit(row.max_dispatches_per_second)}`)],
           row.dead_letters ? link('dead-letters', row.name, h('span', {class: 'count'}, count(row.dead_letters))) : figure(0),
           action(['cloudtasks.queues.pause', row.name], '', () => setRunning(row.name, isPaused), {
             icon: isPaused ? 'play' : 'pause',

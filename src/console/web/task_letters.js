@@ -3,12 +3,12 @@
 
 import {command, explainQueue, get, optional, query, rows, tasksPath} from './api.js';
 import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
-import {ask} from './dialogs.js';
+import {ask, prepare} from './dialogs.js';
 import {readKey} from './key_actions.js';
 import {address} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
-import {count, counted, fieldProblem, fromBase64, idOf, justAfter, Problem, titleOf} from './text.js';
+import {count, fieldProblem, fromBase64, idOf, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -64,7 +64,7 @@ async function refuseOverridden(queue, letter, {url, method}) {
 
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
-  const letter = await readLetter(queue, id);
+  const letter = await prepare(readLetter(queue, id));
   const text = fromBase64(letter.body)?.replace(/\r\n?/g, '\n');
   if (!/^https?:/i.test(letter.url) || letter.has_token || text === undefined) {
     throw new Problem('The console cannot edit this task, because it has a binary body, a token or an App Engine target. You can still redrive it unchanged.');
@@ -84,7 +84,7 @@ async function edit(queue, id, then) {
       if (!created) checkMove('url', values, letter, httpRequest);
       // In this order, a failure in between leaves a duplicate rather than nothing.
       created ??= (await creation.earlier()) ?? (await createSuccessor(creation, letter, httpRequest));
-      await command('dead-letters:delete', {queue, ids: [id]});
+      await command('dead-letters:delete', {queue, ids: [id], replaced: true});
       then?.(created.name);
       return `Redrove ${idOf(letter.name)}${created.name === letter.name ? '' : ` as the task ${idOf(created.name)}`}.`;
     },
@@ -111,11 +111,11 @@ export const taskLetters = (queue, then, key = '') => ({
     return {total, now};
   },
   async groups(filter) {
-    const found = await query('dead-letters:groups', {queue, filter});
+    const found = await query('dead-letters:groups', {queue, filter, allow_partial: true});
     return {...found, groups: rows(found.groups).map((group) => ({...group, key: group.cause, time: group.last_end_time}))};
   },
   async list(filter, cause, token, now) {
-    const found = await query('dead-letters:list', {queue, key, filter, cause, page_size: PAGE_SIZE, page_token: token});
+    const found = await query('dead-letters:list', {queue, key, filter, cause, page_size: PAGE_SIZE, page_token: token, allow_partial: true});
     return {
       next: found.next_page_token,
       letters: rows(found.dead_letters).map((letter) => ({
@@ -132,17 +132,17 @@ export const taskLetters = (queue, then, key = '') => ({
       })),
     };
   },
-  select: (filter, groups, cause) => ({filter, cause, ended_before: justAfter(groups.map(({time}) => time))}),
+  select: ({filter, through}, cause) => (through ? {filter, cause, through} : null),
   async redrive(which) {
     const done = await command('dead-letters:redrive', {queue, ...which});
     const left = done.name_taken.length;
     if (done.redriven) then?.(done.tasks[0].name);
-    return `Redrove ${counted(done.redriven, 'task')}.${left ? ` Skipped ${counted(left, 'dead letter')}, because a waiting task has the same name.` : ''}`;
+    return {count: done.redriven, refused: left, why: 'A waiting task has the same name.'};
   },
   async remove(which) {
     const done = await command('dead-letters:delete', {queue, ...which});
     then?.();
-    return `Deleted ${done.deleted === 1 ? `the dead letter ${idOf(done.deleted_tasks[0])}` : counted(done.deleted, 'dead letter')}.`;
+    return {count: done.deleted, only: done.deleted === 1 ? idOf(done.deleted_tasks[0]) : ''};
   },
   edit: (id) => edit(queue, id, then),
   editNeeds: ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete', 'cloudtasks.tasks.create'],

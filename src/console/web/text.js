@@ -45,6 +45,7 @@ export const visibleLines = (text) =>
 
 const WHOLE = new Intl.NumberFormat('en-GB');
 const ROUGH = new Intl.NumberFormat('en-GB', {maximumSignificantDigits: 2});
+const EXACT = new Intl.NumberFormat('en-GB', {maximumFractionDigits: 3});
 const COMPACT = new Intl.NumberFormat('en-US', {notation: 'compact', maximumSignificantDigits: 3});
 // The style `long` includes the time zone.
 const CLOCK = new Intl.DateTimeFormat('en-GB', {timeStyle: 'long'});
@@ -58,10 +59,11 @@ export const counted = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const compact = (n) => COMPACT.format(n);
 /** `2.5/s` @param {number} n */
 export const rate = (n) => `${n >= 10 ? count(Math.round(n)) : ROUGH.format(n)}/s`;
-/** A limit for each second, in the shortest unit that gives at least one: `20/h`. @param {number} n */
+/** A limit for each second, as someone would have typed it: `12.5/s`, `100/m` or `20/h`. @param {number} n */
 export function rateLimit(n) {
-  if (n >= 1 || n === 0) return rate(n);
-  return n * 60 >= 1 ? `${ROUGH.format(n * 60)}/m` : `${ROUGH.format(n * 3600)}/h`;
+  const forms = Object.entries({s: n, m: n * 60, h: n * 3600}).filter(([unit, value]) => value >= 1 || unit === 'h' || n === 0);
+  const [unit, value] = forms.find(([, each]) => Math.abs(each - Number(each.toFixed(2))) < 1e-5) ?? forms[0];
+  return `${EXACT.format(value)}/${unit}`;
 }
 /** @param {number} n */
 export function size(n) {
@@ -153,8 +155,6 @@ export const pairsText = (pairs = {}) =>
 export const between = (from, to) => (Date.parse(to) - Date.parse(from)) / 1000;
 /** @param {string} time @param {number} seconds */
 export const later = (time, seconds) => new Date(Date.parse(time) + Math.round(seconds * 1000)).toISOString();
-/** The millisecond after the last of some times. @param {string[]} times */
-export const justAfter = (times) => new Date(Math.max(...times.map(Date.parse)) + 1).toISOString();
 /** The local time of day. @param {string} time */
 export const clock = (time) => CLOCK.format(Date.parse(time));
 /** The local date and time. @param {string} time */

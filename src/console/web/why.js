@@ -61,6 +61,7 @@ const REASONS = {
   FILTERED: 'Excluded by the filter',
   DEAD_LETTERED: 'Moved to the dead letter topic',
   REDRIVEN: 'Redriven',
+  REDRIVEN_TO_OTHER: 'Redriven for another subscription',
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
 };
 /** One troubled receiver leaves its queue healthy, so the queue's headline says this instead. @type {Record<string, string>} */
@@ -72,6 +73,7 @@ const RECEIVER_TROUBLES = {
 const KEY_TROUBLES = {
   BLOCKED: 'is blocked by a failed task',
   ERRORS: 'fails every attempt',
+  UNRESPONSIVE: 'gets no response',
   PAUSED: 'is paused with tasks waiting',
 };
 const KEYS_SHOWN = 3;
@@ -84,9 +86,12 @@ const CAUSES = {
   DISK_SPACE: REASONS.DISK_SPACE,
   STALLED: 'Requests are not returning',
   KEY_BLOCKED: 'A failing message blocks its ordering key',
+  MOSTLY_DEAD_LETTERS: 'Most messages become dead letters',
   DATA_DAMAGED: 'A message is damaged',
   PUSH_FAILING: 'Pushes are failing',
   MESSAGE_FAILING: 'A message keeps failing',
+  KEY_HELD: 'A subscriber holds up an ordering key',
+  TOPIC_DELETED: 'Its topic was deleted',
   FILTER_DROPS_ALL: 'The filter drops every message',
 };
 
@@ -100,6 +105,9 @@ const TONES = {
   HELD: 'warn',
   ERRORS: 'warn',
   BLOCKED: 'bad',
+  UNRESPONSIVE: 'warn',
+  KEY_HELD: 'warn',
+  NO_TOPIC: 'warn',
   SCHEDULED: 'calm',
   DUE: 'info',
   IN_FLIGHT: 'info',
@@ -128,8 +136,9 @@ export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reas
  * @param {Admin.Queue | Admin.Subscription} resource */
 export function statusOf(resource) {
   if (isHeld(resource)) return 'HELD';
-  const isBlocked = rows(resource.warnings).some(({reason}) => reason === 'KEY_BLOCKED');
-  return isBlocked && resource.status === 'HEALTHY' ? 'BLOCKED' : resource.status;
+  if (resource.status !== 'HEALTHY') return resource.status;
+  const warnings = rows(resource.warnings).map(({reason}) => reason);
+  return warnings.includes('KEY_BLOCKED') ? 'BLOCKED' : warnings.includes('KEY_HELD') ? 'KEY_HELD' : 'HEALTHY';
 }
 
 /** @param {{warnings: Admin.Reason[]}} queue */
@@ -161,6 +170,11 @@ function keyLinks(name, some, total) {
 
 /** @param {Admin.Queue} queue */
 export const failingKeyLinks = (queue) => keyLinks(queue.name, rows(queue.failing_keys), queue.failing_key_count ?? 0);
+
+/** Whether `troubledKeysLine` adds anything. A failing queue already implies keys that fail, but not keys that are paused or hang.
+ * @param {Admin.Queue} queue */
+export const hasUnnamedKeys = ({status, troubled_keys: keys}) =>
+  rows(keys).some((key) => status !== 'FAILING' || ['PAUSED', 'UNRESPONSIVE'].includes(key.status));
 
 /** Names the keys whose tasks do not get through, although they leave the status of their queue as it is.
  * @param {Admin.Queue} queue @returns {Child} */

@@ -19,7 +19,7 @@ import {date, idOf, placeOf, relative} from './text.js';
 const SHORT_NAME_MAX = 16;
 const SHORT_TITLE_MAX = 40;
 
-/** @param {string} text @param {() => void} onclick @param {Look} [look] */
+/** @param {string} text @param {(event: Event) => void} onclick @param {Look} [look] */
 export const button = (text, onclick, look = {}) =>
   h(
     'button',

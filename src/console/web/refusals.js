@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds the field of a form that a refusal is about, and puts the form's labels in place of the API's names. Pure functions.
+
+import {Problem} from './text.js';
+
+/** @typedef {import('./dialogs.js').Field} Field */
+
+/** A path of the API, such as `retry_config.min_backoff`, unless it is part of a quoted value, a URL or a resource name. */
+const PATH = /(?<![\w"'`/.:=-])[a-z]\w*(?:\.[a-z]\w*)*(?![\w/=-])/gi;
+/** The resource with which a message may begin. The form's title already names it. */
+const OWNER = /^(?:\w+ )?projects\/\S+: /;
+
+/** The server spells a path as `retry_config` or as `retryConfig`. @param {string} path */
+const partsOf = (path) => path.replace(/\[[^\]]*\]|_/g, '').toLowerCase().split('.').reverse();
+
+/** The field whose name shares the longest end with a path. @param {string[]} parts of the path, the last first @param {Field[]} fields */
+function closestField(parts, fields) {
+  /** @param {Field} field */
+  const shared = ({name, apiName = name}) => [...partsOf(apiName), null].findIndex((each, i) => each !== parts[i]);
+  return fields.filter(shared).sort((a, b) => shared(b) - shared(a))[0];
+}
+
+/** A path can also name a part of a field, as `expiration_policy.ttl` does. @param {string} path @param {Field[]} fields */
+const fieldAt = (path, fields) => closestField(partsOf(path), fields) ?? closestField(partsOf(path).slice(1), fields);
+
+/** The field that an error names, if the form has it. @param {unknown} error @param {Field[]} fields @returns {Field | undefined} */
+export function refusedField(error, fields) {
+  if (!(error instanceof Problem)) return undefined;
+  const path = error.field || (error.status === 409 ? 'name' : '');
+  // The server may name a group of fields, such as `retry_policy`.
+  const [last] = partsOf(path);
+  return fields.find(({name}) => name === path) ?? fieldAt(path, fields) ?? fields.find(({name}) => partsOf(name).includes(last));
+}
+
+/** A refusal in the words of its form. It begins with the label of the refused field, if there is one.
+ * @param {string} message @param {Field[]} fields @param {Field} [refused] */
+export function inFormWords(message, fields, refused) {
+  const text = message.replace(OWNER, '').replace(PATH, (path, at) => {
+    const field = fieldAt(path, fields);
+    // A plain word, such as "rate", is a name only as the subject of the message. A host name can also end like a path.
+    const isName = /_|[a-z][A-Z]/.test(path) || (at === 0 && field === refused);
+    if (!field || !isName) return path;
+    return at === 0 ? field.label : `"${field.label}"`;
+  });
+  return !refused || new RegExp(`^${refused.label}\\b`).test(text) ? text : `${refused.label}: ${text}`;
+}
