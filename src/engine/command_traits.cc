@@ -119,6 +119,9 @@ CommandTraits Of(const RunJob&) { return {kChanges}; }
 CommandTraits Of(const ListJobs&) { return {kOnlyReads}; }
 CommandTraits Of(const SetDeclaredJobs&) { return {kChanges}; }
 
+// --- All three ---
+CommandTraits Of(const LookAhead&) { return {kOnlyReads}; }
+
 CommandTraits Of(const MessageCommand& command) {
   return std::visit([](const auto& c) { return Of(c); },
                     static_cast<const AnyMessageCommand&>(command));

@@ -181,6 +181,10 @@ struct CollectStats {
   std::optional<QueueName> after = std::nullopt;
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
 };
+/// Returns an Outlook, which says when and how far a virtual clock can be moved.
+struct LookAhead {
+  bool lists_handlers = false;  // whether to fill Outlook::being_handled
+};
 
 using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
@@ -188,7 +192,8 @@ using AnyCommand =
                  RecordOperation, GetOperation, GetTask, DeleteTask, EraseTasks, RunTask,
                  ExpediteTask, AddTasks, ReadHistory, ExplainTask, ListTasks, ListKeys, UpdateKey,
                  ForgetKey, ChangeKeyTasks, ScanKey, ListCompletedTasks, ListDeadLetters,
-                 RedriveDeadLetters, DeleteDeadLetters, CollectStats, MessageCommand, JobCommand>;
+                 RedriveDeadLetters, DeleteDeadLetters, CollectStats, MessageCommand, JobCommand,
+                 LookAhead>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
@@ -214,6 +219,20 @@ struct NamedStats {
   core::QueueState state = core::QueueState::kRunning;
   core::QueueStats stats;
 };
+/// The state of all tasks, messages and jobs at one moment.
+struct Outlook {
+  Time now;  // the engine's time
+  /// Whether nothing more will happen until the clock moves or a client calls. This requires that
+  /// no attempt or push is open, and that no open stream has a lease.
+  bool is_settled = false;
+  /// When work is due next, or InfiniteFuture. Housekeeping does not count as work.
+  Time next_due;
+  /// Differs between two outlooks if stored data has changed between them.
+  std::uint64_t revision = 0;
+  /// The number of tasks, runs or messages that handlers have not finished, by the full name of the
+  /// queue, job or subscription.
+  std::map<std::string, std::int64_t> being_handled = {};
+};
 
 /// The result of a command. Most commands return the resource that they act on, and listings return
 /// a vector or a page. DeleteQueue, DeleteTask and ForgetKey return std::monostate. AddTasks
@@ -225,7 +244,7 @@ using AnyResult =
                  std::vector<core::CompletedTask>, core::BatchResult, core::Operation,
                  core::KeyPage, core::KeyUpdate, core::KeyTasksChanged, core::TasksErased,
                  SchedulePage, HistoryPage, std::vector<Status>, MessageResult, core::Job,
-                 std::vector<core::Job>>;
+                 std::vector<core::Job>, Outlook>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

@@ -39,7 +39,7 @@ concept HasNoReferences = kIsAnyOf<
     engine::SetAsideMessages, engine::RetryMessages, engine::ListResourceNames,
     engine::ExemptFromExpiration, engine::GetJob, engine::ListJobs, engine::DeleteJob,
     engine::SetJobPaused, engine::RunJob, engine::SetDeclaredJobs, engine::EraseTasks,
-    engine::EraseMessages>;
+    engine::EraseMessages, engine::LookAhead>;
 
 /// Checks that the resources to which a command refers are on the same shard.
 class ReferenceCheck {

@@ -167,6 +167,7 @@ class TaskLane::CommandRunner {
   Reply operator()(const ReadHistory&) { return Internal("a listing runs as a read"); }
   Reply operator()(const MessageCommand&) { return Internal("runs in the message lane"); }
   Reply operator()(const JobCommand&) { return Internal("runs in the job lane"); }
+  Reply operator()(const LookAhead&) { return Internal("concerns the whole lane"); }
 
  private:
   TaskLane& lane_;

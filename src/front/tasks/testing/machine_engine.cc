@@ -124,6 +124,7 @@ struct TaskCommandRunner {
   engine::Reply operator()(engine::MessageCommand&) {
     return Unimplemented("this engine has no messages");
   }
+  engine::Reply operator()(engine::LookAhead&) { return Unimplemented("this engine has no lane"); }
   engine::Reply operator()(engine::CollectStats& c) {
     std::vector<engine::NamedStats> all;
     for (const QueueName& name : c.queues ? *c.queues : machine.QueueNames()) {
