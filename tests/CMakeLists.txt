@@ -176,10 +176,9 @@ sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.p
 foreach(suite access access_methods access_roles audit client_identity commands daily_commands dead_letters deliveries failure_commands
     connection_reuse failing_batch flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures tls_clients unique_ids
-    status_commands wrong_server)
+    erasure status_commands time_run wrong_server)
   sluice_pytest(${suite} server/${suite}_test.py LABELS server)
 endforeach()
-sluice_pytest(erasure server/erasure_test.py LABELS server)
 sluice_pytest(blocked_log server/blocked_log_test.py LABELS server)
 sluice_pytest(transfer_commands server/transfer_commands_test.py LABELS server)
 sluice_pytest(command_connections server/command_connections_test.py LABELS server)
@@ -318,7 +317,7 @@ sluice_test_code(
 sluice_pytest(cluster cluster LABELS cluster soak TIMEOUT 3600 PROGRAMS clock_shift journal_driver other_machine)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
-foreach(name routing lists jobs identity)
+foreach(name routing lists jobs identity time_run)
   sluice_pytest(shards_${name} shards/${name}_test.py LABELS cluster TIMEOUT 1800)
 endforeach()
 sluice_pytest(shards_failover shards/failover_test.py LABELS cluster soak TIMEOUT 1800)  # SLUICE_SOAK_ROUNDS kills

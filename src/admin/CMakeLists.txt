@@ -28,13 +28,13 @@ sluice_library(sluice_admin
     explain/message_details.cc explain/message_waits.cc explain/messages.cc explain/queue.cc explain/queue_status.cc
     explain/response.cc explain/stable_words.cc explain/task.cc
     faults/injector.cc faults/queue_faults.cc faults/rule.cc
-    idle/idle_check.cc idle/idle_waits.cc
+    idle/idle_check.cc idle/idle_waits.cc idle/open_calls.cc idle/time_runs.cc
     keys/key_action.cc keys/key_action_request.cc keys/key_list.cc
     messages/message_call.cc messages/message_groups.cc messages/message_handlers.cc messages/message_reading.cc
     messages/message_redrive.cc messages/message_removal.cc messages/message_selection.cc
     overview/overview.cc overview/resource_history.cc overview/resource_history_samples.cc overview/stats_scan.cc
     shards/shard_api.cc shards/shard_calls.cc shards/shard_check.cc shards/shard_keys.cc shards/shard_merge.cc
-    shards/shard_wait.cc
+    shards/shard_time_run.cc shards/shard_wait.cc
     tasks/history_handlers.cc tasks/id_search.cc tasks/loose_match.cc tasks/queue_handlers.cc tasks/queue_search.cc
     tasks/search_progress.cc tasks/search_text.cc tasks/task_list.cc tasks/task_search.cc tasks/task_selection.cc
     tasks/webhook_ids.cc

@@ -30,6 +30,7 @@
 #include "base/text.h"
 #include "base/value_text.h"
 #include "front/access/entry_guard.h"
+#include "front/sharding/shard_router.h"
 #include "sluice/env/system.h"
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
@@ -283,6 +284,10 @@ Response GetTime(Context& api, const Request& /*request*/) {
 
 Response AdvanceClock(Context& api, const Request& request) {
   return AdvanceTime(api.parts.virtual_clock, request.body);
+}
+
+void RunClock(Context& api, const Request& request, net::HttpResponder responder) {
+  api.time_runs.Begin(request.body, front::sharding::IsFromShard(request), std::move(responder));
 }
 
 Response ListFaults(Context& api, const Request& /*request*/) {

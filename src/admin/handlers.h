@@ -22,6 +22,7 @@
 #include "admin/explain/messages.h"
 #include "admin/explain/response.h"
 #include "admin/idle/idle_waits.h"
+#include "admin/idle/time_runs.h"
 #include "admin/json_response.h"
 #include "admin/overview/overview.h"
 #include "admin/submit_all.h"
@@ -111,6 +112,7 @@ struct Context {
   std::atomic<bool> is_backup_running = false;
   /// Responds to scrapes during a stall, when the worker may be waiting for the disk too.
   env::ThreadPool scrape_timer{{.name = "scrapes"}};
+  TimeRuns time_runs{*parts.engine, *parts.worker, parts.virtual_clock};
 };
 
 using Request = net::HttpRequest;
@@ -185,6 +187,7 @@ void ShutDown(Context& api, const Request& request, const Respond& respond);
 /// its client disconnects.
 using Waiting = void (*)(Context&, const Request&, net::HttpResponder);
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder);
+void RunClock(Context& api, const Request& request, net::HttpResponder responder);
 
 /// Returns UNAVAILABLE while the server is starting or stopping.
 Status CheckPhase(const Context& api);

@@ -68,6 +68,7 @@ void HttpApi::SetPhase(Phase phase) {
   context_.phase = phase;
   if (phase != Phase::kStopping) return;
   context_.waits.Stop();
+  context_.time_runs.Stop();
   context_.scrape_timer.Stop();  // its jobs use parts that are destroyed before this one
 }
 

@@ -78,6 +78,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle, kNone, &ShardApi::WaitUntilIdle},
       {{"GET",    "/admin/v1/time",                 P("sluice.time.get")},                                &GetTime},
       {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock, kAudited, &ShardApi::Broadcast},
+      {{"POST",   "/admin/v1/time:run",             P("sluice.time.advance")},                            &RunClock, kAudited, &ShardApi::RunClock},
       {{"GET",    "/admin/v1/faults",               P("sluice.faults.get")},                              &ListFaults},
       {{"POST",   "/admin/v1/faults",               P("sluice.faults.update")},                           &AddFault, kChecksBody | kAudited},
       {{"DELETE", "/admin/v1/faults",               P("sluice.faults.update")},                           &RemoveAllFaults, kAudited},

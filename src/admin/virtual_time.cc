@@ -8,17 +8,8 @@
 #include "responses/test_controls.h"
 
 namespace sluice::admin {
-namespace {
 
-struct Move {
-  Duration by;
-  std::optional<Time> to;
-};
-
-/// Parses and checks a request.
-StatusOr<Move> MoveOf(std::string_view body, Time now) {
-  requests::AdvanceTime fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+StatusOr<ClockMove> ClockMoveOf(const requests::AdvanceTime& fields, Time now) {
   if (fields.by.has_value() == fields.to.has_value()) {
     return InvalidArgument(
         R"(give either "by", such as "10s", or "to", such as "2030-01-31T10:00:00Z")");
@@ -26,7 +17,7 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
   if (fields.by) {
     const auto by = ParseDuration(*fields.by, absl::ZeroDuration(), kAdvanceMax);
     if (!by.ok()) return InvalidArgument("by: {}", Message(by.status()));
-    return Move{*by, std::nullopt};
+    return ClockMove{*by, std::nullopt};
   }
   const auto to = ParseTime(*fields.to);
   if (!to.ok()) return InvalidArgument("to: {}", Message(to.status()));
@@ -38,30 +29,35 @@ StatusOr<Move> MoveOf(std::string_view body, Time now) {
     return InvalidArgument("to: {} is more than {} ahead of now, {}", TimeText(*to),
                            DurationText(kAdvanceMax), TimeText(now));
   }
-  return Move{*to - now, *to};
+  return ClockMove{*to - now, *to};
 }
 
-}  // namespace
+void MoveClock(env::VirtualClock& clock, const ClockMove& move) {
+  if (move.to) {
+    // The engine's time may be ahead of this clock, and must not advance by the same distance
+    // again.
+    clock.Set(*move.to);
+  } else {
+    clock.Advance(move.by);
+  }
+}
+
+Status TimeIsReal() {
+  return absl::PermissionDeniedError(
+      "this server runs on real time; start it with --virtual-time to advance time manually");
+}
 
 net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual) {
   return OkResponse(responses::ServerTime{TimeText(clock.Now()), is_virtual});
 }
 
 net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body) {
-  if (clock == nullptr) {
-    return ErrorResponse(Status(
-        absl::StatusCode::kPermissionDenied,
-        "this server runs on real time; start it with --virtual-time to advance time manually"));
-  }
-  const auto move = MoveOf(body, clock->Now());
+  if (clock == nullptr) return ErrorResponse(TimeIsReal());
+  requests::AdvanceTime fields;
+  const Status parsed = ParseRequest(body, &fields);
+  const StatusOr<ClockMove> move = parsed.ok() ? ClockMoveOf(fields, clock->Now()) : parsed;
   if (!move.ok()) return ErrorResponse(move.status());
-  if (move->to) {
-    // The engine's time may be ahead of this clock, and must not advance by the same distance
-    // again.
-    clock->Set(*move->to);
-  } else {
-    clock->Advance(move->by);
-  }
+  MoveClock(*clock, *move);
   return OkResponse(responses::AdvancedTime{TimeText(clock->Now()), DurationText(move->by)});
 }
 

@@ -183,10 +183,9 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    "`sluice tasks run` still works, but `sluice jobs run` has no effect "
                    "until the hold ends.",
                    &O::hold_deliveries));
-  add(SwitchOption(
-      "virtual_time",
-      "Stop the clock, so that tests can skip delays by calling /admin/v1/time:advance.",
-      &O::virtual_time));
+  add(SwitchOption("virtual_time",
+                   "Stop the clock, so that tests can skip delays by calling /admin/v1/time:run.",
+                   &O::virtual_time));
   add(SwitchOption("enable_fault_injection", "Allow fault injection through /admin/v1/faults.",
                    &O::enable_fault_injection));
   add(IntegerOption("fault_seed", 0, kInt64Max,

@@ -65,6 +65,7 @@ ROUTES = [
     Route("dead-letters:groups", "GroupDeadLetters", "GroupDeadLetters", "DeadLetterGroups", "Count dead letters by cause"),
     Route("dead-letters:redrive", "RedriveDeadLetters", "ChangeDeadLetters", "DeadLettersRedriven", "Return dead letters to their queue"),
     Route("dead-letters:delete", "DeleteDeadLetters", "ChangeDeadLetters", "DeadLettersDeleted", "Delete dead letters"),
+    Route("time:run", "RunTime", "RunTime", "TimeRun", "Let virtual time pass in a test, and do all work when it is due"),
 ]
 ERRORS = {
     "ErrorResponse": {"error": Field("ErrorStatus", "Why the call has failed.")},
@@ -120,7 +121,7 @@ def document(version: str) -> Schema:
     return {
         "openapi": "3.0.3",
         "info": {"title": "Sluice admin API", "version": version,
-                 "description": "Keys, history, dead letters and bulk actions. Times are in RFC 3339 format. "
+                 "description": "Keys, history, dead letters, bulk actions and virtual time. Times are in RFC 3339 format. "
                                 "Later releases may add fields to responses, and values to their enumerations."},
         "paths": paths,
         "components": {"schemas": schemas, "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}}},

@@ -500,6 +500,17 @@ struct AdvanceTime {
   SLUICE_RESPONSE_FIELDS(by, to);
 };
 
+/// `time:run`. It needs exactly one of the first two fields.
+struct RunTime {
+  /// How much time passes, such as 30d. Give either this or to.
+  std::optional<std::string> by;
+  /// The time at which the clock stops. A plain date means midnight UTC.
+  std::optional<std::string> to;
+  /// How long the call may take in real time. The default is 30s, and the maximum is 1h.
+  std::optional<std::string> timeout;
+  SLUICE_RESPONSE_FIELDS(by, to, timeout);
+};
+
 /// `faults`
 struct AddFault {
   /// The method whose calls are hit, such as CreateTask, or * for all methods.

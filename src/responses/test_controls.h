@@ -26,6 +26,34 @@ struct AdvancedTime {
   SLUICE_RESPONSE_FIELDS(now, advanced_by);
 };
 
+struct UnfinishedWork {
+  /// The full name of a queue, a job or a subscription.
+  std::string name;
+  /// The number of its tasks, runs or messages that a handler has received and not finished.
+  std::int64_t count = 0;
+  SLUICE_RESPONSE_FIELDS(name, count);
+};
+
+/// `time:run`
+struct TimeRun {
+  /// Whether all the time has passed and all due work is done. It is false after a timeout.
+  bool finished = false;
+  /// The time that the clock has reached.
+  std::string now;
+  /// How far the clock has moved, such as 3d.
+  std::string advanced_by;
+  /// How much further the clock must move before more work can be due. It is missing if no work
+  /// waits for a time, and after a timeout.
+  std::optional<std::string> next_due_in;
+  /// After a timeout, up to 100 resources whose handlers the call was waiting for.
+  std::vector<UnfinishedWork> waiting_for;
+  /// After a timeout, how far the call got and what it was waiting for, in words.
+  std::optional<std::string> summary;
+  /// Only shards get this from each other. It changes whenever the shard's data changes.
+  std::optional<std::uint64_t> revision;
+  SLUICE_RESPONSE_FIELDS(finished, now, advanced_by, next_due_in, waiting_for, summary, revision);
+};
+
 /// `POST faults`
 struct Fault {
   std::uint64_t id = 0;

@@ -34,7 +34,7 @@ print(pause_key.sync(client=client, body=PauseKeyRequest(queue=sys.argv[2] + "-o
 class OpenApi(CommandTest):
     def setUp(self):
         super().setUp()
-        self.serve()
+        self.serve("--virtual-time")
         self.sluice("queues", "create", "hooks", "--max-attempts", "1", "--history", "full")
         self.document = self.call("GET", "/admin/v1/openapi.json")
         self.strict = copy.deepcopy(self.document["components"])  # to notice fields that the document lacks
@@ -48,7 +48,7 @@ class OpenApi(CommandTest):
     def checked(self, route, status=200, **request):
         path = f"/admin/v1/{route}"
         operation = self.document["paths"][path]["post"]
-        request = request if route == "tasks:find" else {"queue": QUEUE, **request}
+        request = request if route in ("tasks:find", "time:run") else {"queue": QUEUE, **request}
         self.validate(request, operation["requestBody"])
         code, response = http_call(self.server, "POST", path, request)
         self.assertEqual(code, status, response)
@@ -62,6 +62,8 @@ class OpenApi(CommandTest):
             request = {"url": target.url + path, "body": "eA==", "headers": {"Sluice-Key": "acme"}}
             self.call("POST", f"/v2/{QUEUE}/tasks", {"task": {"name": f"{QUEUE}/tasks/{name}", "httpRequest": request, **later}})
         self.sluice("wait", "--ignore-scheduled")
+        self.assertIn("next_due_in", self.checked("time:run", by="1s", timeout="20s"))
+        self.assertIn("summary", self.checked("time:run", by="1s", timeout="0s"))
         self.checked("keys:pause", key="acme")
         self.checked("keys:update", key="acme", url=target.url, rate="5/s", burst=2, concurrency=3, clear=["sign"])
         self.assertIn("last_error", self.checked("keys:list", idle=True, page_size=1)["keys"][0]["health"])

@@ -6,7 +6,7 @@ export interface StartOptions {
   args?: readonly string[] | undefined;
   /** Stores data in this directory, which `stop()` keeps. By default, data is in memory. */
   dataDir?: string | undefined;
-  /** Runs the server on a clock that only `advance()` moves. Default: false. */
+  /** Runs the server on a clock that only `runFor()` and `advance()` move. Default: false. */
   virtualTime?: boolean | undefined;
   /** Copies `Server.environment` into `process.env` until `stop()`. Default: true. */
   setEnvironment?: boolean | undefined;
@@ -19,6 +19,11 @@ export interface WaitOptions {
   timeout?: number | undefined;
   /** Leaves out tasks and retries that are due later. Default: false. */
   ignoreScheduled?: boolean | undefined;
+}
+
+export interface RunForOptions {
+  /** In seconds of real time. Default: 30. */
+  timeout?: number | undefined;
 }
 
 /** The part of `@grpc/grpc-js` that `tasksClientOptions()` uses. */
@@ -49,7 +54,13 @@ export interface Server extends AsyncDisposable {
    *     the `@google-cloud/tasks` that is installed in the project.
    */
   tasksClientOptions(grpc?: Grpc): TasksClientOptions;
-  /** Moves the clock forward. Requires `virtualTime`. */
+  /**
+   * Lets time pass. Jobs, tasks, retries and pushes happen when they are due, and are done when
+   * this resolves. At the timeout, rejects with how far the clock got and what held it up. Requires
+   * `virtualTime`.
+   */
+  runFor(seconds: number, options?: RunForOptions): Promise<void>;
+  /** Makes the clock jump forward, as if the server had been down. Requires `virtualTime`. */
   advance(seconds: number): Promise<void>;
   /** Deletes all resources and recreates the declared ones. Not with `dataDir`. */
   reset(): Promise<void>;

@@ -30,6 +30,20 @@ const WAIT_OPTION_TYPES = {
   ignoreScheduled: OPTION_TYPES.virtualTime,
 };
 
+/** @type {Record<keyof api.RunForOptions, [string, (value: unknown) => boolean]>} */
+const RUN_FOR_OPTION_TYPES = {timeout: WAIT_OPTION_TYPES.timeout};
+
+/**
+ * @param {string} method
+ * @param {number} seconds
+ */
+function durationOf(method, seconds) {
+  if (!Number.isFinite(seconds) || seconds < 0) {
+    throw new RangeError(`${method}() takes a non-negative number of seconds, not ${seconds}`);
+  }
+  return `${seconds.toFixed(6)}s`;
+}
+
 /**
  * @param {string} method
  * @param {Record<string, [string, (value: unknown) => boolean]>} types
@@ -157,11 +171,15 @@ async function start(options = {}) {
     tasksClientOptions(grpc = grpcOfTasksClient()) {
       return {apiEndpoint: HOST, port, sslCreds: grpc.credentials.createInsecure()};
     },
+    async runFor(seconds, runOptions = {}) {
+      checkOptions('runFor', RUN_FOR_OPTION_TYPES, runOptions);
+      const {timeout = 30} = runOptions;
+      const body = {by: durationOf('runFor', seconds), timeout: `${timeout.toFixed(6)}s`};
+      const report = JSON.parse(await call('/admin/v1/time:run', body, Math.ceil(timeout * 1000)));
+      if (!report.finished) throw new Error(report.summary);
+    },
     async advance(seconds) {
-      if (!Number.isFinite(seconds) || seconds < 0) {
-        throw new RangeError(`advance() takes a non-negative number of seconds, not ${seconds}`);
-      }
-      await call('/admin/v1/time:advance', {by: `${seconds.toFixed(6)}s`});
+      await call('/admin/v1/time:advance', {by: durationOf('advance', seconds)});
     },
     async reset() {
       await call('/reset', {});

@@ -74,8 +74,18 @@ class Server:
         channel = grpc.insecure_channel(self.address, [("grpc.use_local_subchannel_pool", 1)])
         return tasks_v2.CloudTasksClient(transport=CloudTasksGrpcTransport(channel=channel))
 
+    def run_for(self, seconds: float, *, timeout: float = 30.0) -> None:
+        """Lets virtual time pass. Jobs, tasks, retries and pushes happen when they are due, and are done when this returns.
+
+        After `timeout` seconds of real time, raises a TimeoutError that says how far the clock got and what held it up.
+        """
+        request = {"by": f"{seconds:.6f}s", "timeout": f"{timeout:.6f}s"}
+        report = self._post("/admin/v1/time:run", request, _READY_SECONDS + max(timeout, 0))
+        if not report["finished"]:
+            raise TimeoutError(report["summary"])
+
     def advance(self, seconds: float) -> None:
-        """Moves the clock of a server with virtual time."""
+        """Makes a virtual clock jump, as if the server had been down. It does not wait for the work that becomes due."""
         self._post("/admin/v1/time:advance", {"by": f"{seconds}s"})
 
     def reset(self) -> None:

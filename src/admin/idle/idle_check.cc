@@ -122,6 +122,13 @@ const T& MessageResultIn(const engine::Reply& reply) {
 
 }  // namespace
 
+StatusOr<Duration> ParseIdleTimeout(const std::optional<std::string>& text) {
+  if (!text) return kIdleTimeoutDefault;
+  const StatusOr<Duration> span = ParseDuration(*text, absl::ZeroDuration(), kIdleTimeoutMax);
+  if (!span.ok()) return InvalidArgument("timeout: {}", Message(span.status()));
+  return *span;
+}
+
 StatusOr<IdleQuery> IdleQuery::Parse(std::string_view body) {
   requests::WaitUntilIdle fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
@@ -135,12 +142,7 @@ StatusOr<IdleQuery> IdleQuery::FromFields(const requests::WaitUntilIdle& fields)
   if (query.project == kPrefix) return InvalidArgument("project: the id is missing");
   if (query.project.starts_with(kPrefix)) query.project.erase(0, kPrefix.size());
   query.ignores_scheduled = fields.ignore_scheduled.value_or(false);
-  if (fields.timeout) {
-    const StatusOr<Duration> span =
-        ParseDuration(*fields.timeout, absl::ZeroDuration(), kIdleTimeoutMax);
-    if (!span.ok()) return InvalidArgument("timeout: {}", Message(span.status()));
-    query.timeout = *span;
-  }
+  SLUICE_ASSIGN_OR_RETURN(query.timeout, ParseIdleTimeout(fields.timeout));
   for (const std::string& name : responses::OrEmpty(fields.names)) {
     SLUICE_RETURN_IF_ERROR(AddIdleName(name, &query));
   }

@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -41,6 +42,9 @@ inline constexpr Duration kIdleTimeoutMax = absl::Hours(1);
 /// The maximum number of busy queues that a report lists. The same limit applies separately to busy
 /// subscriptions.
 inline constexpr std::size_t kBusyListedMax = 100;
+
+/// Parses the field `timeout` of a request. Errors: INVALID_ARGUMENT.
+StatusOr<Duration> ParseIdleTimeout(const std::optional<std::string>& text);
 
 /// A parsed request to POST /admin/v1/wait.
 struct IdleQuery {

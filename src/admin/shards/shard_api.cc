@@ -7,6 +7,7 @@
 
 #include "admin/overview/overview.h"
 #include "admin/shards/shard_merge.h"
+#include "admin/shards/shard_time_run.h"
 #include "admin/shards/shard_wait.h"
 #include "base/json_codec.h"
 #include "front/sharding/shard_router.h"
@@ -166,6 +167,10 @@ void ShardApi::Broadcast(const net::HttpRequest& request, const Respond& respond
 
 void ShardApi::WaitUntilIdle(const net::HttpRequest& request, net::HttpResponder responder) const {
   WaitForShards(*ownership_.state(), calls_, request, std::move(responder));
+}
+
+void ShardApi::RunClock(const net::HttpRequest& request, net::HttpResponder responder) const {
+  RunTimeOnShards(*ownership_.state(), calls_, request, std::move(responder));
 }
 
 }  // namespace sluice::admin

@@ -63,6 +63,8 @@ class ShardApi {
   void Broadcast(const net::HttpRequest& request, const Respond& respond) const;
   /// Requires: the call is made from within HttpHandler::Handle.
   void WaitUntilIdle(const net::HttpRequest& request, net::HttpResponder responder) const;
+  /// Requires: the call is made from within HttpHandler::Handle.
+  void RunClock(const net::HttpRequest& request, net::HttpResponder responder) const;
 
  private:
   /// Sends the request to all shards, and responds with the result of `merge` on the responses of

@@ -139,7 +139,7 @@ std::string StartupMessage(const StartupInfo& input) {
         "  deliveries held: no tasks or pushes are sent until you restart without "
         "--hold-deliveries\n";
   if (options.virtual_time) {
-    text += "  time       virtual: the clock moves only when you POST /admin/v1/time:advance\n";
+    text += "  time       virtual: only POST /admin/v1/time:run and time:advance move the clock\n";
   }
   if (options.enable_fault_injection) {
     text += "  faults     can be injected by POST /admin/v1/faults\n";

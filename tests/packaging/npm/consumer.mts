@@ -10,6 +10,7 @@ export async function use(): Promise<[CloudTasksClient, CloudTasksClient, string
   // @ts-expect-error: no such option
   await start({virtual_time: true});
   await server.wait({timeout: 5, ignoreScheduled: true});
+  await server.runFor(3600, {timeout: 5});
   await server.reset();
   // @ts-expect-error: not a number
   await server.advance('10s');

@@ -67,6 +67,29 @@ test('advance moves a virtual clock, and only that', async () => {
   await real.stop();
 });
 
+test('runFor runs a job each time that it is due, and says what holds it up', async (t) => {
+  let runs = 0;
+  const handler = createServer((_request, response) => {
+    if (++runs <= 3) response.end();
+  }).listen(0, '127.0.0.1');
+  await once(handler, 'listening');
+  const server = await start({virtualTime: true});
+  t.after(() => {
+    handler.close();
+    handler.closeAllConnections();
+    return server.stop();
+  });
+  const url = `http://127.0.0.1:${handler.address().port}/`;
+  command(server, 'jobs', 'create', 'report', '--schedule', '0 6 * * *', '--url', url);
+  await server.runFor(3 * 86_400);
+  assert.equal(runs, 3);
+
+  await Promise.all([once(handler, 'request'), server.advance(86_400)]);
+  await assert.rejects(server.runFor(60, {timeout: 0.01}), /timed out.*jobs\/report has 1 attempt/);
+  await assert.rejects(server.runFor(-1), RangeError);
+  await assert.rejects(server.runFor(1, {timeOut: 1}), TypeError);
+});
+
 test('under virtual time, wait says how far to advance the clock', async (t) => {
   const server = await start({args: ['--queues', 'mail'], virtualTime: true});
   t.after(() => server.stop());
