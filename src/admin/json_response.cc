@@ -76,8 +76,9 @@ net::HttpResponse ErrorResponse(const Status& status) {
   Status rest = status;
   std::string field = core::TakeField(&rest);
   if (field.empty()) field = api::ViolatedField(status);
-  net::HttpResponse response = HttpError(api::HttpStatusOf(status.code()),
-                                         api::NameOf(status.code()), api::ClientMessage(status), field);
+  net::HttpResponse response =
+      HttpError(api::HttpStatusOf(status.code()), api::NameOf(status.code()),
+                api::ClientMessage(status), field);
   if (absl::IsUnauthenticated(status)) {
     response.headers.push_back(
         {std::string(front::kAuthenticateHeader), std::string(front::kAuthenticateBearer)});
