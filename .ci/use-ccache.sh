@@ -7,4 +7,6 @@ if command -v ccache >/dev/null; then
   export CMAKE_CXX_COMPILER_LAUNCHER=ccache
   export CCACHE_DEPEND=1                           # a miss does not run the preprocessor a second time
   export CCACHE_SLOPPINESS=pch_defines,time_macros # required for precompiled headers
+  # ccache tells compilers apart by their modification time, which is new whenever tools/bootstrap installs one.
+  if [ -e .deps/toolchain/bin/c++ ]; then export CCACHE_COMPILERCHECK='%compiler% --version'; fi
 fi

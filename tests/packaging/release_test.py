@@ -50,7 +50,8 @@ class Release(unittest.TestCase):
         cls.prefixes = {}  # by kind and architecture: the folder with bin/sluice
         cls.launchers = {}
         for architecture, machine in MACHINES.items():
-            run(f"{machine}-linux-gnu-g++", "-shared", "-fPIC", "-std=c++20", "-fno-threadsafe-statics",
+            compiler = "c++" if machine == os.uname().machine else f"{machine}-linux-gnu-g++"
+            run(compiler, "-shared", "-fPIC", "-std=c++23", "-fno-threadsafe-statics", "-Wl,--as-needed",
                 ROOT / "tests/support/clock_shift.cc", "-o", cls.folder / f"clock-{architecture}.so")
             for kind in ("wheel", "debian", "npm", "image"):
                 root = cls.folder / f"{kind}-{architecture}"
