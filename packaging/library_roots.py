@@ -5,7 +5,7 @@ import json
 import pathlib
 import re
 import subprocess
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 import elf
 
@@ -25,14 +25,16 @@ def _sections(texts: Iterable[tuple[str, str]]) -> str:
 class DebianRoot:
     """This machine, or a folder of tools/install-sysroot."""
 
-    def __init__(self, path: pathlib.Path, architecture: elf.Architecture) -> None:
+    def __init__(self, path: pathlib.Path, architecture: elf.Architecture, runtime: Mapping[str, pathlib.Path] = {}) -> None:
+        """`runtime` has the libraries that replace Debian's, by name."""
         self.path = path
+        self._runtime = runtime
         triple = f"{architecture.machine}-linux-gnu"
         self._folders = [path / folder for folder in (f"usr/lib/{triple}", f"lib/{triple}", "usr/lib", "lib")]
 
     def find(self, library: str) -> pathlib.Path:
-        if library in COMPILER_RUNTIME and self.path == pathlib.Path("/"):
-            return pathlib.Path(subprocess.check_output(["c++", f"-print-file-name={library}"], text=True).strip())
+        if library in self._runtime:
+            return self._runtime[library]
         for folder in self._folders:
             if (folder / library).exists():
                 return folder / library
@@ -116,9 +118,17 @@ class CondaRoot:
         return f"{package} {record['version']} ({record['license']})", "\n".join(texts)
 
 
+def _runtime_of(binary: pathlib.Path) -> dict[str, pathlib.Path]:
+    """The compiler's runtime that the program loads on this machine. The compiler on the PATH may be another one."""
+    loaded = re.findall(r"^\t(\S+) => (.+) \(0x", subprocess.check_output(["ldd", binary], text=True), re.MULTILINE)
+    return {name: pathlib.Path(path) for name, path in loaded if name in COMPILER_RUNTIME}
+
+
 def root_of(binary: pathlib.Path) -> DebianRoot | CondaRoot:
     """The root that the toolchain file of the binary's build folder names; without one, this machine."""
     cache = binary.with_name("CMakeCache.txt")
     named = re.search(r"^SLUICE_LIBRARY_ROOT:\w+=(.+)$", cache.read_text() if cache.exists() else "", re.MULTILINE)
-    path = pathlib.Path(named[1] if named else "/")
+    if not named:
+        return DebianRoot(pathlib.Path("/"), elf.architecture(binary), _runtime_of(binary))
+    path = pathlib.Path(named[1])
     return CondaRoot(path) if (path / "conda-meta").is_dir() else DebianRoot(path, elf.architecture(binary))

@@ -8,6 +8,7 @@ Otherwise the hook bundles $SLUICE_BINARY, or builds the server from this tree.
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 from typing import Any
 
@@ -41,5 +42,5 @@ class ServerBuildHook(BuildHookInterface[Any]):
         if not binary:
             subprocess.run(["make", "release"], cwd=root, check=True)
             binary = str(root / "build-release" / "sluice")
-        return subprocess.run([str(root / "packaging" / "bundle"), binary, str(folder)], check=True,
+        return subprocess.run([sys.executable, root / "packaging" / "bundle", binary, str(folder)], check=True,
                               stdout=subprocess.PIPE, text=True).stdout

@@ -29,6 +29,23 @@ def use_official_clients(address):
     run(sys.executable, CLIENTS, "demo", env={**os.environ, "PUBSUB_EMULATOR_HOST": address})
 
 
+class Bundle(unittest.TestCase):
+    def test_the_runtime_is_that_of_the_program_and_its_folder_is_forgotten(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sluice-bundle-")))
+        # As after `make run` with the compiler of tools/install-toolchain, which is not on the user's PATH.
+        program, runtime = folder / "sluice", folder / "compiler/libstdc++.so.6"
+        runtime.parent.mkdir()
+        run("strip", "-o", program, BINARY)
+        run("strip", "-o", runtime, re.search(r"libstdc\+\+\.so\.6 => (.+) \(0x", run("ldd", BINARY))[1])
+        run("patchelf", "--add-needed", "libresolv.so.2", runtime)  # to recognize it by
+        run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../lib/sluice:{runtime.parent}", program)
+
+        run(ROOT / "packaging/bundle", program, folder / "bundle")
+        self.assertIn("libresolv.so.2", run("patchelf", "--print-needed", folder / "bundle/lib/sluice" / runtime.name))
+        self.assertEqual(library_search_path(folder / "bundle/bin/sluice"), ["$ORIGIN/../lib/sluice"])
+        self.assertEqual(run(folder / "bundle/bin/sluice", "version"), run(BINARY, "version"))
+
+
 class Packages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
