@@ -133,7 +133,7 @@ coverage: ## list the lines that the unit tests miss in the modules that protect
 	@cmake --build build-coverage --target $(programs)
 	@find build-coverage -name '*.gcda' -delete
 	@ctest --test-dir build-coverage --output-on-failure -j $(JOBS) -R "^($$(tr ' ' '|' <<<'$(programs)'))$$"
-	@gcovr --root . build-coverage | tee build-coverage/missed.txt
+	@.deps/venv/bin/gcovr --root . build-coverage | tee build-coverage/missed.txt
 
 # Each set of libraries has had faults of its own against the real MinIO, Kafka and PostgreSQL, so no case may be skipped there.
 test-dist: packaged := --binary build/packaged/usr/bin/sluice
