@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for virtual time: how long a test waits for time:run."""
 
-from __future__ import annotations
-
 import os
 import statistics
 import time

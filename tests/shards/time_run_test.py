@@ -10,7 +10,7 @@ from shard_case import BY_SUFFIX, LOCATION, ShardCase, queue
 
 LAYOUT = {"a": BY_SUFFIX["a"], "main": None}
 RUN = "/admin/v1/time:run"
-START = datetime.datetime(datetime.date.today().year + 2, 2, 1, tzinfo=datetime.timezone.utc)
+START = datetime.datetime(datetime.date.today().year + 2, 2, 1, tzinfo=datetime.UTC)
 
 
 class TimeRun(ShardCase):
