@@ -509,6 +509,29 @@ TEST_F(ColdLaneTest, ANewTaskStaysInMemoryIfItIsDueSoon) {
   EXPECT_TRUE(is_cold(absl::Hours(1)));
 }
 
+// The expiry of a cold task takes several reads. Each result arrives in the round of a LookAhead.
+TEST_F(ColdLaneTest, AnOutlookIsNotSettledBetweenTwoReadsOfDueWork) {
+  MakeQueue();
+  Send(PauseQueue{kQueue});
+  Send(Create("a"));
+  Settle();
+  ASSERT_EQ(lane_->task_stats().tasks_created, 1u);
+  now_ += core::kTaskTtlDefault;
+  bool is_settled = false;
+  for (int round = 0; round < 100 && !is_settled; ++round) {
+    for (const ReadRequest& read : std::exchange(host_.reads, {}))
+      lane_->OnRead(RunRead(store_, *log_, read), now_);
+    const auto reply = Send(LookAhead{});
+    while (!host_.frames.empty()) {
+      CommitNext();
+      lane_->OnApplied(applied_);
+    }
+    is_settled = std::get<Outlook>(reply->value().value()).is_settled;
+  }
+  EXPECT_TRUE(is_settled);
+  EXPECT_EQ(lane_->task_stats().tasks_ended[static_cast<std::size_t>(core::TaskEnd::kExpired)], 1u);
+}
+
 TEST_F(ColdLaneTest, TwoColdCreatesOfOneNameMakeOneTask) {
   MakeQueue();
   const auto first = Send(Create("a"));
