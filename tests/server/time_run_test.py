@@ -104,6 +104,15 @@ class Schedules(Case):
         self.client.run_for(HOUR)
         self.assertEqual([round(time - seen[0][0]) for time, _ in seen], [0, 60, 120, 180])
 
+    def test_a_message_is_not_retried_after_its_retention(self):
+        self.start()
+        url, seen = self.target(lambda _request: 500)
+        self.subscribe(pushConfig={"pushEndpoint": url}, messageRetentionDuration="600s",
+                       retryPolicy={"minimumBackoff": "250s", "maximumBackoff": "250s"})
+        self.publish()
+        self.client.run_for(HOUR)
+        self.assertEqual([time for time, _ in seen], [0, 250, 500])
+
     def test_paused_and_unread_work_does_not_hold_up_ten_years_and_expires(self):
         self.start()
         self.paused_queue("paused")

@@ -33,6 +33,8 @@ std::string DescribeUnfinished(const responses::UnfinishedWork& work) {
 
 }  // namespace
 
+Duration StepTowards(Duration until_due) { return std::max(until_due - kClockTick, kClockTick); }
+
 std::string DescribeTimeout(const responses::TimeRun& report, Duration moved, Duration timeout) {
   std::string text =
       fmt::format("timed out after {}, when the clock had moved by {} to {}", DurationText(timeout),
@@ -103,7 +105,7 @@ void TimeRuns::Continue(Run run, const engine::Outlook& outlook, Time seen, bool
     return calls_.timer().PostAfter(std::clamp(waited / 4, kLookDelayMin, kLookDelayMax),
                                     [this, run] { Look(run); });
   }
-  const Duration step = std::min(run.UntilDue(outlook, seen), run.end - seen);
+  const Duration step = std::min(StepTowards(run.UntilDue(outlook, seen)), run.end - seen);
   {
     const env::MutexLock lock(move_mutex_);
     // If another call has moved the clock meanwhile, the outlook is out of date.

@@ -25,6 +25,13 @@
 
 namespace sluice::admin {
 
+inline constexpr Duration kClockTick = absl::Microseconds(1);
+
+/// Returns how far to move the clock when work is due in `until_due`. The clock first stops one
+/// tick early, so that housekeeping catches up. Otherwise a message could be retried after its
+/// retention has ended.
+[[nodiscard]] Duration StepTowards(Duration until_due);
+
 /// Returns the `summary` of a call that has timed out after it moved the clock by `moved`.
 [[nodiscard]] std::string DescribeTimeout(const responses::TimeRun& report, Duration moved,
                                           Duration timeout);

@@ -23,7 +23,6 @@ namespace {
 
 /// For the last check of a shard, after the timeout.
 constexpr Duration kShardStepGrace = absl::Seconds(15);
-constexpr Duration kClockTick = absl::Microseconds(1);
 
 /// What is known about one shard. The clocks differ, because each began when its shard started.
 struct ShardClock {
@@ -118,7 +117,7 @@ class ShardTimeRun : public std::enable_shared_from_this<ShardTimeRun> {
     } else {
       // The shards don't move at the same moment. They all stop just before the work is due, so
       // that no handler can reach a shard whose clock is still far behind.
-      Step(std::max(until_due - kClockTick, kClockTick));
+      Step(StepTowards(until_due));
     }
     return {};
   }
