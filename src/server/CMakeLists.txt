@@ -8,6 +8,7 @@ sluice_library(sluice_server
   SOURCES
     access_control.cc
     access_sources.cc
+    access_warnings.cc
     applied_declarations.cc
     backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_pruner.cc backup/bucket_target.cc
       backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/held_engine.cc
@@ -17,6 +18,7 @@ sluice_library(sluice_server
     copy_fetcher.cc
     data_directory.cc
     data_replacement.cc
+    data_warnings.cc
     declarations.cc
     declared_jobs.cc
     delivery_settings.cc

@@ -19,7 +19,8 @@
 
 namespace sluice::server {
 
-/// Logs the warnings that a start would log, and returns the failures that a start would have.
+/// Logs the warnings that a start would log, and those that help with an upgrade. Returns the
+/// failures that a start would have.
 std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files, env::Clock& clock,
                                 telemetry::Logger& log);
 

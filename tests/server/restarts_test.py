@@ -197,6 +197,45 @@ class Checks(CommandTest):
         self.server.stop()
         self.assertRegex(self.check("data_dir: volume"), "WARN.*SLUICE_DATA_DIR overrides it")
 
+    def warned(self, event, config, *flags):
+        """The subscriptions that the check of the stopped server's data names in `event`."""
+        output = self.check(json.dumps(config), "--data-dir", "data", *flags)
+        return re.findall(rf"WARN {event} subscription=\S*/(\w+)", output)
+
+    def test_it_names_the_undeclared_subscriptions_that_expire_after_31_days(self):
+        self.serve("--topics", "orders")
+        for name, period in {"old": "31d", "declared": "31d", "chosen": "30d", "lasting": "never"}.items():
+            self.sluice("subscriptions", "create", name, "--topic", "orders", "--expiration-period", period)
+        self.server.stop()
+        event = "subscription_will_expire"
+        self.assertEqual(self.warned(event, {}), ["declared", "old"])
+        self.assertEqual(self.warned(event, {"subscriptions": [{"name": "declared", "topic": "orders"}]}), ["old"])
+        self.assertEqual(self.warned(event, {}, "--topics", "orders:declared"), ["old"])
+        self.assertEqual(self.warned(event, {}, "--strict"), [])
+
+    def test_it_names_the_dead_letter_topics_that_keep_nothing(self):
+        self.serve("--topics", "orders,bare,read:reader,retaining,renewed:orphan")
+        self.sluice("topics", "update", "retaining", "--message-retention-duration", "10m")
+        self.sluice("topics", "delete", "renewed")
+        self.sluice("topics", "create", "renewed")
+        for topic in "bare", "read", "retaining", "renewed":
+            self.sluice("subscriptions", "create", f"to_{topic}", "--topic", "orders", "--dead-letter-topic", topic)
+        self.server.stop()
+        event = "dead_letters_unread"
+        self.assertEqual(self.warned(event, {}), ["to_bare", "to_renewed"])
+        for cure in ({"subscriptions": [{"name": "new", "topic": "bare"}]},
+                     {"topics": [{"name": "bare", "messageRetentionDuration": "600s"}]},
+                     {"subscriptions": [{"name": "to_bare", "topic": "orders"}]}):
+            self.assertEqual(self.warned(event, cure), ["to_renewed"], cure)
+        self.assertEqual(self.warned(event, {}, "--topics", "orders:to_bare"), ["to_bare", "to_renewed"])
+        self.assertEqual(self.warned(event, {"pubsub": {"topic_retention_default": "1h"}}), [])
+
+    def test_it_mentions_the_default_interval_of_backups_to_a_bucket(self):
+        bucket = "backup: {to: 'gs://backups/sluice'}"  # a check opens no connection
+        self.assertIn("WARN backup_interval_default interval=1m", self.check(bucket))
+        self.assertNotIn("backup_interval_default", self.check(bucket, "--backup-interval", "1m"))
+        self.assertNotIn("backup_interval_default", self.check("backup: {to: backups}"))
+
     def test_a_second_list_may_not_replace_the_first(self):
         self.assertIn("dispatch.deny: would replace the list in line 1",
                       self.check("dispatch: {deny: [a.test]}\ndispatch.deny: [b.test]\n", code=2))
