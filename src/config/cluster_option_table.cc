@@ -33,17 +33,6 @@ StatusOr<std::string> ParseClusterName(std::string_view text) {
   return InvalidArgument("a name has 1 to {} bytes, not {}", kBytesMax, text.size());
 }
 
-StatusOr<std::int64_t> ParseClusterFormat(std::string_view text) {
-  if (const auto old = IntegerIn(1, kFormatOldestWritten - 1)(text); old.ok()) {
-    return InvalidArgument(
-        "this version cannot write format {}, and raises a cluster to format {} when it becomes "
-        "the owner; remove this setting, and in a cluster first stop all nodes older than 0.4.0 "
-        "and write a backup",
-        *old, kFormatOldestWritten);
-  }
-  return IntegerIn(kFormatOldestWritten, kFormatNewest)(text);
-}
-
 }  // namespace
 
 void AddClusterOptions(std::vector<Option>* table) {
@@ -81,12 +70,11 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),
                              "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
                              &ServerOptions::cluster, &ClusterOptions::retention));
-  add(MakeOption(
-      "cluster.format", OptionKind::kValue, "N",
+  add(IntegerOption(
+      "cluster.format", kFormatOldestWritten, kFormatNewest,
       "Newest data format that this node accepts, and the format of any cluster that it creates. "
       "The lowest value is 7.",
-      ParseClusterFormat, [](std::uint32_t format) { return std::to_string(format); }, &O::cluster,
-      &C::format));
+      &O::cluster, &C::format));
   add(TextOption("cluster.ca", "FILE",
                  "CA certificates (PEM) for verifying the other nodes. Defaults to the system's CA "
                  "certificates.",

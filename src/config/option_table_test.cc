@@ -155,13 +155,13 @@ TEST(ServerOptions, SettingsOfPostgresNeedAJournalInIt) {
   }
 }
 
-TEST(ServerOptions, AFormatThatIsNoLongerWrittenIsRefusedWithTheRemedy) {
+TEST(ServerOptions, AFormatThatIsNoLongerWrittenIsRefused) {
   for (const char* journal : {"", kJournal}) {
     const auto refusal = [journal](std::uint32_t format) {
       return RefusalOf({{"cluster.format", std::to_string(format)}, {"journal", journal}});
     };
     for (std::uint32_t format = 1; format < kFormatOldestWritten; ++format)
-      EXPECT_THAT(refusal(format), HasSubstr("remove this setting"));
+      EXPECT_THAT(refusal(format), HasSubstr("is outside 7 to"));
     EXPECT_EQ(refusal(kFormatOldestWritten), "");
     EXPECT_EQ(refusal(kFormatNewest), "");
     EXPECT_NE(refusal(kFormatNewest + 1), "");

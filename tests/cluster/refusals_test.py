@@ -36,7 +36,7 @@ class RefusalsTest(ClusterCase):
         self.assert_refused(self.add_copy(cluster, other), "belongs to another cluster", "--data-dir")
         self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a journal")
         for check in [], ["--check"]:
-            self.assert_refused(cluster.add("--cluster-format", "6", *check), "cannot write format 6", "remove this setting", code=2)
+            self.assert_refused(cluster.add("--cluster-format", "6", *check), "6 is outside 7 to", code=2)
         self.brokers.produce(self.topic, [b"a slip of the hand"])
         clients.create_task(b"still works")
         self.assertIn(b"still works", clients.task_bodies())
