@@ -34,7 +34,11 @@ StalledCompactions::StalledCompactions(const rocksdb::Options& options)
 
 void StalledCompactions::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                                            rocksdb::Status* error) {
-  (IsCompactionWithoutRoom(reason, *error) ? is_waiting_ : has_failed_) = true;
+  if (IsCompactionWithoutRoom(reason, *error)) {
+    is_waiting_ = true;
+  } else {
+    has_failed_ = true;
+  }
 }
 
 void StalledCompactions::OnErrorRecoveryEnd(const rocksdb::BackgroundErrorRecoveryInfo& info) {

@@ -13,13 +13,8 @@ namespace sluice::env {
 Time SystemClock::Now() const { return FloorToMicros(absl::Now()); }
 
 ClockReading SystemClock::Read() const {
-#ifdef CLOCK_BOOTTIME
-  constexpr clockid_t kClock = CLOCK_BOOTTIME;
-#else
-  constexpr clockid_t kClock = CLOCK_MONOTONIC;
-#endif
   timespec passed{};
-  SLUICE_CHECK(::clock_gettime(kClock, &passed) == 0, "the system has such a clock");
+  SLUICE_CHECK(::clock_gettime(CLOCK_BOOTTIME, &passed) == 0, "the system has such a clock");
   return {Now(), FloorToMicros(absl::DurationFromTimespec(passed))};
 }
 
