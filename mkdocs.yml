@@ -57,7 +57,7 @@ nav:
       - repository/SECURITY.md
       - operations/packages.md
       - operations/backups.md
-      - operations/pages.md
+      - operations/console.md
       - operations/deliveries.md
       - operations/sink-recovery.md
       - operations/proxy.md

@@ -30,7 +30,10 @@ HEAD = """# Differences from Google's Cloud Tasks
 Read this page before you move an application between Google's Cloud Tasks and Sluice. Anything that it doesn't list is
 meant to behave the same in both. The [list of fields](fields-tasks.md) shows how Sluice handles each request field.
 
-The option `--strict` removes the differences in the first table. The differences in the other tables always apply.
+The option `--strict` removes the differences in the first table. The other rows apply in both modes, unless they mention
+`--strict`. Strict mode also restores [some rules of Google that lose work](configuration.md#where-sluice-is-safer-than-google).
+For example, Sluice by default counts no attempts for an hour if it
+[cannot send a request](../operations/deliveries.md#when-the-server-cannot-send) for a reason of its own.
 
 Each row comes from a test that calls Sluice with Google's client library, so the column "Sluice" is verified. The column
 "Google" relies on Google's documentation and on public reports. `tools/differences.py` generates this page from the tests
