@@ -31,7 +31,7 @@ class KeptCredentials {
 
   void AddHeaders(const Json& old, const Json& given) {
     const std::string path = PathOf("headers");
-    if (patch_.Names(path) && !std::ranges::contains(patch_.merged_maps, path)) return;
+    if (patch_.Names(path) && std::ranges::count(patch_.merged_maps, path) == 0) return;
     for (const auto& header : old.items()) {
       bool is_named = false;
       for (const auto& each : given.items()) is_named |= IsSameHeader(each.key(), header.key());
