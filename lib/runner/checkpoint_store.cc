@@ -197,8 +197,8 @@ Status CheckpointStore::RemoveLeftovers() {
 
 Status CheckpointStore::RemoveAllButLatest() {
   SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> names, files_->List(dir_));
-  const auto latest = std::ranges::find_last_if(names, IsCheckpointName);
-  if (!latest.empty()) names.erase(latest.begin());
+  const auto latest = std::find_if(names.rbegin(), names.rend(), IsCheckpointName);
+  if (latest != names.rend()) names.erase(latest.base() - 1);
   for (const std::string& name : names) {
     const std::string stem = name.substr(0, kPrefix.size() + kIdDigits);
     if (IsCheckpointName(stem) && (name == stem || name == stem + ".new"))

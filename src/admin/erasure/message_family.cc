@@ -156,7 +156,7 @@ void MessageFamily::SearchDeadLetters(const TopicName& topic) {
 }
 
 void MessageFamily::Rewind(const TopicName& topic, core::MessageId after) {
-  if (!std::ranges::contains(topics_, topic)) topics_.push_back(topic);
+  if (std::ranges::find(topics_, topic) == topics_.end()) topics_.push_back(topic);
   core::MessageId& rewind = rewinds_.try_emplace(topic, after).first->second;
   rewind = std::min(rewind, after);
 }

@@ -273,7 +273,7 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
     if (sum) {
       AddErased(*sum, &part);
       std::vector<std::string> not_found = responses::OrEmpty(sum->not_found);
-      not_found.append_range(responses::OrEmpty(part.not_found));
+      for (const std::string& id : responses::OrEmpty(part.not_found)) not_found.push_back(id);
       part.not_found = std::move(not_found);
     }
     sum = std::move(part);
