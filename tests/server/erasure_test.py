@@ -111,6 +111,16 @@ class Sweeps(ErasureCase):
         await_sweeps(self.server, 1)
         self.assertEqual(self.erase_one(), 13 + 360)
 
+    def test_restarts_forget_neither_a_waiting_sweep_nor_the_last_one(self) -> None:
+        self.assertEqual(self.erase_one(), 5)
+        self.serve("--virtual-time")
+        self.assertNotEqual(files_with_secret(self.server.data_dir), [])
+        self.advance(300)
+        await_sweeps(self.server, 1)
+        self.serve("--virtual-time")  # whose clock begins at the real time again
+        self.advance(3600)
+        self.assertGreaterEqual(self.erase_one(), 5 + 360)
+
     def test_an_erased_message_is_not_counted_as_lost(self) -> None:
         self.sluice("topics", "create", "events", "--message-retention-duration", "1h")
         ids = self.sluice("publish", "events", "a", "b", "c").stdout.split()
