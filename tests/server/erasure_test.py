@@ -206,6 +206,15 @@ class TaskCopies(ErasureCase):
         self.assertEqual(self.admin("tasks:erase", queue=MAIL, ids=[id_of(between["name"]), webhook_id])["not_found"], [])
         self.assertEqual({person for person, _ in self.records(MAIL)}, {"kim"})
 
+    def test_a_chosen_name_does_not_link_a_task_to_another(self) -> None:
+        self.paused_queue("mail")
+        generated = self.add_task(MAIL, "kim")
+        self.add_task(MAIL, "omar", "omar")
+        for other in "omar", generated:
+            self.add_task(MAIL, "jane", f"jane-sluice-replay-1-sluice-from-{other}-1")
+        self.admin("tasks:erase", queue=MAIL, id="jane")
+        self.assertCountEqual(self.bodies("mail"), ["kim", "omar"])
+
     def test_a_copy_with_a_shortened_id_leads_only_to_its_own_original(self) -> None:
         receiver = self.enterContext(Target(lambda _: 500))
         self.sluice("queues", "create", "mail", "--max-attempts", "1", "--history", "full")

@@ -6,6 +6,7 @@
 
 #include "core/tasks/lifecycle/copies.h"
 #include "core/tasks/names/hashed_id.h"
+#include "core/tasks/names/task_id.h"
 #include "dispatch/webhook_signature.h"
 
 namespace sluice::admin {
@@ -16,9 +17,18 @@ bool IsShortenedId(std::string_view id) {
          core::IdBeforeMark(id).size() == core::kOriginalIdBytesKept;
 }
 
+bool LooksGenerated(std::string_view id) {
+  return id.size() == core::kGeneratedIdLength &&
+         id.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
 /// The id itself and the ids of the originals that it names. Some of them may be empty.
 std::array<std::string_view, 3> IdsWithin(std::string_view id) {
-  return {id, IsShortenedId(id) ? "" : core::IdBeforeMark(id), core::FirstIdInCopyId(id)};
+  const std::string_view original = core::IdBeforeMark(id);
+  const std::string_view first = core::FirstIdInCopyId(id);
+  // A redrive renames only generated ids. Any other text is a client's choice, and links nothing.
+  const bool was_renamed = LooksGenerated(original) && LooksGenerated(first);
+  return {id, IsShortenedId(id) ? "" : original, was_renamed ? first : ""};
 }
 
 }  // namespace
