@@ -75,11 +75,12 @@ bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun&
   const auto kill_group = [&child] { child.SignalGroup(SIGKILL); };
   const auto terminate = [&](Duration delay) {
     if (HasExited(child)) return;
-    if (!is_interrupted.exchange(true)) {
-      child.SignalGroup(SIGTERM);
-      SignalOtherGroups(child.pid(), SIGTERM);  // the child is unreaped, so the id is still its own
-    }
+    const bool is_first = !is_interrupted.exchange(true);
+    if (is_first) child.SignalGroup(SIGTERM);
     try {
+      // One thread interrupts all runs whose leases expire together, so a search here would delay
+      // the others. The child is unreaped while the timer exists, so the id is still its own.
+      if (is_first) timer.Post([&child] { SignalOtherGroups(child.pid(), SIGTERM); });
       timer.PostAfter(delay, kill_group);
     } catch (const std::system_error&) {
       kill_group();  // out of threads: too early is safer than never

@@ -7,11 +7,15 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <cstddef>
+#include <cstdint>
 #include <cstring>
+#include <iterator>
 #include <set>
 #include <string_view>
 #include <system_error>
@@ -22,6 +26,12 @@
 
 namespace sluice::cli {
 namespace {
+
+struct LastSearch {
+  env::Mutex mutex;                       // held during a search, and to read `found`
+  std::atomic<std::uint64_t> number = 0;  // grows before a search begins
+  std::vector<SessionMember> found;
+};
 
 /// Linux reserves an id while a process, a group or a session has it, and F_SETOWN accepts exactly
 /// the reserved ids. Owning a descriptor without O_ASYNC has no effect.
@@ -61,17 +71,24 @@ void ForEachSessionMember(absl::FunctionRef<bool(pid_t session)> selects,
       if (session <= 0 || !selects(session)) continue;
       const pid_t group = ::getpgid(process);
       // The group is foreign if the process has just left the session, or its id was reused.
-      if (group > 0 && ::getsid(process) == session) visit({process, group});
+      if (group > 0 && ::getsid(process) == session) visit({process, group, session});
     }
   }
 }
 
 std::vector<SessionMember> MembersOfSession(pid_t session) {
-  static env::Mutex mutex;  // keeps many workers from needing a descriptor each
-  const env::MutexLock lock(mutex);
+  static LastSearch& last = *new LastSearch;  // workers may still run during the exit
+  const std::uint64_t too_old = last.number;
+  const env::MutexLock lock(last.mutex);
+  if (last.number == too_old) {
+    ++last.number;
+    last.found.clear();
+    ForEachSessionMember([](pid_t /*session*/) { return true; },
+                         [](SessionMember member) { last.found.push_back(member); });
+  }
   std::vector<SessionMember> members;
-  ForEachSessionMember([session](pid_t each) { return each == session; },
-                       [&members](SessionMember member) { members.push_back(member); });
+  std::ranges::copy_if(last.found, std::back_inserter(members),
+                       [session](const SessionMember& each) { return each.session == session; });
   return members;
 }
 

@@ -21,12 +21,15 @@ inline constexpr int kSessionSearches = 3;
 struct SessionMember {
   pid_t process = 0;
   pid_t group = 0;
+  pid_t session = 0;
 };
 
 /// Visits the processes, including zombies, of the sessions that `selects`. Async-signal-safe.
 void ForEachSessionMember(absl::FunctionRef<bool(pid_t session)> selects,
                           absl::FunctionRef<void(SessionMember)> visit);
 
+/// The result of a search that began during this call. Concurrent calls share their searches, so
+/// that stopping thousands of sessions takes only a few.
 [[nodiscard]] std::vector<SessionMember> MembersOfSession(pid_t session);
 
 /// Signals each group of the session once, except the group of its leader.

@@ -5,6 +5,9 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <thread>
+#include <vector>
+
 #include "cli/programs/background_work.h"
 #include "env/posix/child_process.h"
 
@@ -29,6 +32,29 @@ TEST(Sessions, AnIdIsInUseWhileOnlyAnotherGroupOfItsSessionRemains) {
   EXPECT_FALSE(work.Await(absl::ZeroDuration(), [] { return false; }));
   work.Kill();
   EXPECT_TRUE(work.Await(absl::Seconds(30), [] { return false; }));
+}
+
+TEST(Sessions, ASharedSearchIsNeverOlderThanTheCall) {
+  std::vector<std::jthread> callers(8);
+  for (std::jthread& caller : callers) {
+    caller = std::jthread([] {
+      for (int round = 0; round < 5; ++round) {
+        env::ChildProcess child;
+        ASSERT_EQ(child.Start({.words = {"/bin/sleep", "60"}, .starts_session = true}), Status());
+        const pid_t session = child.pid();
+        while (::getsid(session) != session) std::this_thread::yield();  // where vfork is emulated
+        EXPECT_EQ(MembersOfSession(session).size(), 1U);
+        child.SignalGroup(SIGKILL);
+        EXPECT_EQ(child.Reap().signal, SIGKILL);
+        EXPECT_TRUE(MembersOfSession(session).empty());
+      }
+    });
+  }
+}
+
+// Otherwise every run would search /proc.
+TEST(Sessions, TheIdOfASessionThatLeftNothingIsFree) {
+  EXPECT_TRUE(IsProcessIdFree(SessionOfScript("true")));
 }
 
 TEST(Sessions, ASessionThatHasReusedTheIdIsNeitherAwaitedNorSignalled) {
