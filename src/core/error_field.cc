@@ -2,6 +2,7 @@
 #include "core/error_field.h"
 
 #include <utility>
+
 #include "absl/strings/cord.h"
 
 namespace sluice::core {
@@ -13,6 +14,7 @@ constexpr char kFieldPayload[] = "sluice/field";
 }  // namespace
 
 Status WithField(Status status, std::string_view field) {
+  if (status.ok()) return status;  // each new task comes here, and the payload allocates
   status.SetPayload(kFieldPayload, absl::Cord(std::string(field)));
   return status;
 }

@@ -3,10 +3,10 @@
 
 #include <fmt/ranges.h>
 
-#include <vector>
-
 #include <cmath>
 #include <utility>
+#include <vector>
+
 #include "admin/explain/task.h"
 #include "base/error_texts.h"
 #include "base/value_text.h"

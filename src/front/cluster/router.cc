@@ -48,6 +48,16 @@ class TrackedResponder final : public net::HttpResponder::Target {
   std::shared_ptr<const void> token_;
 };
 
+/// For a handler that runs on another thread than its connection, and so must not watch that.
+class UnwatchedResponder final : public net::HttpResponder::Target {
+ public:
+  explicit UnwatchedResponder(net::HttpResponder client) : client_(std::move(client)) {}
+  void Respond(net::HttpResponse response) override { client_.Send(std::move(response)); }
+
+ private:
+  net::HttpResponder client_;
+};
+
 }  // namespace
 
 class Router::RoutedMethod final : public net::GrpcMethod {
@@ -97,12 +107,14 @@ void Router::ForwardOr(net::HttpRequest request, net::HttpResponder responder,
     wait.deadline = wait.since + kFallbackAfter;
     find(wait, std::move(found));
   };
-  SendThroughTunnel(find_soon, request, absl::InfiniteDuration(),
-                    [request, client = std::move(responder),
-                     fallback = std::move(fallback)](StatusOr<net::HttpResponse> response) mutable {
-                      if (response.ok()) return client.Send(*std::move(response));
-                      fallback(std::move(request), std::move(client));
-                    });
+  SendThroughTunnel(
+      find_soon, request, absl::InfiniteDuration(),
+      [request, client = std::move(responder),
+       fallback = std::move(fallback)](StatusOr<net::HttpResponse> response) mutable {
+        if (response.ok()) return client.Send(*std::move(response));
+        fallback(std::move(request),
+                 net::HttpResponder(std::make_shared<UnwatchedResponder>(std::move(client))));
+      });
 }
 
 std::shared_ptr<const void> Router::TokenOfNewCall(bool is_pull) const {
