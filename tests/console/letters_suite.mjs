@@ -81,6 +81,33 @@ test("a queue's pages ask only for bounded counts and lists", async () => {
   assert.deepEqual([...bounds], [true]);
 });
 
+// Refuses what a shard of 0.10.0 does not know.
+const refuseNewMembers = (tab) => tab.page.route(/dead-letters:|messages:peek/, (route) => {
+  const member = ['allow_partial', 'replaced', 'source'].find((each) => each in route.request().postDataJSON());
+  return member ? route.fulfill({status: 400, json: {error: {message: `${member}: unknown member`}}}) : route.fallback();
+});
+
+test('the dead letters of a queue on an older shard can be shown and edited', async () => {
+  const {data, queue, tab} = await startDeadTasks(1);
+  await data.call('POST', `/v2/${queue}:pause`, {});
+  tab.expectErrors(/status of 400/);
+  await refuseNewMembers(tab);
+  await tab.go(pageOf('queue', queue, '&tab=dead-letters'));
+  await tab.press('Edit t0');
+  await tab.submit('Redrive', {URL: `${target.url}/edited`});
+  const {tasks, dead_letters: letters} = await data.explain(queue);
+  assert.deepEqual([tasks, letters], [1, 0]);
+});
+
+test('a chosen cause also holds on an older shard', async () => {
+  const {data, tab, kept} = await startTopics();
+  for (const source of ['audit', 'billing']) await addLetters(data, source, 1);
+  tab.expectErrors(/status of 400/);
+  await refuseNewMembers(tab);
+  await tab.go(pageOf('dead-letters', kept, `&cause=${data.subscription('billing')}`));
+  assert.deepEqual(await tab.table('Dead letters').locator('td.key').allInnerTexts(), ['billing']);
+});
+
 test('a redrive that leaves something undone gets no green notice', async () => {
   const {data, queue, tab} = await startDeadTasks(2);
   await tab.press('Redrive t0');

@@ -6,6 +6,7 @@ import {test} from 'node:test';
 
 import {base64, Data} from './data.mjs';
 import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {holdRequests} from './walk.mjs';
 
 // A server with a paused queue, whose tasks are t0, t1 and so on.
 async function startQueue(count) {
@@ -97,6 +98,20 @@ test('a form whose token is no longer accepted leads to the login', async () => 
   await tab.submit('Create task', {URL: target.url});
   await tab.heading('Log in to Sluice');
   assert.doesNotMatch(await tab.page.locator('body').innerText(), /SLUICE_TOKEN_FILE/);
+});
+
+test('a form that was closed while it waited reports its success, and leaves the user on their page', async () => {
+  const {tab} = await startQueue(0);
+  await tab.go('#/topics');
+  await tab.press('Create topic');
+  const dialog = tab.page.locator('dialog');
+  await dialog.getByLabel('Name', {exact: true}).fill('orders');
+  const release = await holdRequests(tab.page);
+  await tab.click(tab.button('Create topic', dialog));
+  await tab.press('Close');
+  await release();
+  await tab.says('Created the topic orders');
+  assert.equal(await tab.page.evaluate('location.hash'), '#/topics');
 });
 
 test('the filter by time takes a time of today', async () => {

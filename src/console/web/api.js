@@ -114,7 +114,7 @@ export const get = (path) => read('GET', path);
 export const post = (path, body = {}) => call('POST', path, body);
 /** A call of the admin API that reads. Empty members are left out.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
-export const query = (method, body) => read('POST', `/admin/v1/${method}`, bodyOf(method, body));
+export const query = (method, body) => callAdmin(read, method, body);
 /** The shards that the last overview lacked. @type {Admin.UnavailableShard[]} */
 export let unavailableShards = [];
 /** Queues or subscriptions, of the shards that respond. @param {Json} body */
@@ -125,7 +125,7 @@ export async function queryOverview(body) {
 }
 /** One that changes something.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
-export const command = (method, body) => call('POST', `/admin/v1/${method}`, bodyOf(method, body));
+export const command = (method, body) => callAdmin(call, method, body);
 /** @param {string} name of a task, queue, message, subscription, topic or job */
 const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
 /** @type {(name: string) => Promise<Admin.Task>} */
@@ -147,6 +147,25 @@ export const notLoaded = () => /** @type {T} */ ({});
 function bodyOf(method, body) {
   const loose = body.filter && /^(dead-letters|messages):/.test(method) ? true : '';
   return Object.fromEntries(Object.entries({...body, loose}).filter(([, value]) => value !== ''));
+}
+
+/** Members that a shard of 0.10.0 refuses during a rolling upgrade, and that the pages can do without. @type {Record<string, string>} */
+const DISPENSABLE = {
+  'dead-letters:list': 'allow_partial',
+  'dead-letters:groups': 'allow_partial',
+  'dead-letters:delete': 'replaced',
+  'messages:peek': 'source',
+};
+
+/** @param {typeof read} send @param {string} method @param {Json} body */
+function callAdmin(send, method, body) {
+  /** @param {Json} members */
+  const attempt = (members) => send('POST', `/admin/v1/${method}`, bodyOf(method, members));
+  return attempt(body).catch((error) => {
+    const member = DISPENSABLE[method];
+    if (error.status !== 400 || !body[member]) throw error;
+    return attempt({...body, [member]: ''});
+  });
 }
 
 /** A list of a response, which may be absent. @template T @param {T[] | undefined} list */

@@ -3,7 +3,7 @@
 
 import {h, part, render} from './dom.js';
 import {icon} from './icons.js';
-import {Abandoned, messageOf, needsLogIn, showFailure} from './live.js';
+import {Abandoned, go, messageOf, needsLogIn, showFailure} from './live.js';
 import {awaitReading} from './pointer.js';
 import {inFormWords, refusedField} from './refusals.js';
 import {inField, Problem} from './text.js';
@@ -49,6 +49,15 @@ export async function prepare(reads) {
   await reads.catch(() => {});
   if (!isWanted()) throw new Abandoned();
   return reads;
+}
+
+/** @type {Parameters<typeof go> | undefined} */
+let destination;
+
+/** Opens a page when the running `submit` returns, unless the user has closed its dialog. Call it after the last wait for the server.
+ * @param {Parameters<typeof go>} place */
+export function goAfterDialog(...place) {
+  destination = place;
 }
 
 /** @param {Field} field @param {Record<string, unknown>} attributes */
@@ -186,6 +195,7 @@ export function ask(prompt) {
         const values = valuesOf(form, fields);
         for (const {name, check, value = ''} of fields) inField(name, () => check?.(values[name], value));
         const result = await prompt.submit(values, report);
+        if (destination && dialog.open) go(...destination);
         resolve(onlyReads && !dialog.open ? undefined : result);
         dialog.close();
         dialog.remove(); // before the close event, because another dialog may follow at once
@@ -194,6 +204,8 @@ export function ask(prompt) {
         if (dialog.open && !needsLogIn(error)) return draw(showRefusal(form, fields, error) ? '' : inFormWords(messageOf(error), fields));
         if (dialog.open || !onlyReads) showFailure(error);
         resolve();
+      } finally {
+        destination = undefined;
       }
     };
     /** @param {string} error @param {string} [progress] */

@@ -2,10 +2,9 @@
 // What can be done with recurring jobs. Each action returns the notice of its result.
 
 import {call, command, explainJob, get, jobPath, post, query} from './api.js';
-import {ask, askIfInDoubt, prepare} from './dialogs.js';
+import {ask, askIfInDoubt, goAfterDialog, prepare} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {go} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {mayExplain} from './permissions.js';
 import {defaultProject} from './session.js';
@@ -104,7 +103,7 @@ export const createJob = (target) =>
       const parent = `projects/${values.project}/locations/${values.location}`;
       const {resource} = applyChanges(settingsOf(target), values);
       const job = await post(`${jobPath(parent)}/jobs`, named(resource, `${parent}/jobs/${values.id}`));
-      go('job', {name: job.name});
+      goAfterDialog('job', {name: job.name});
       return `Created the job ${values.id}.`;
     },
   });
@@ -172,7 +171,7 @@ export const deleteJob = (name) =>
     text: `This permanently deletes the job ${idOf(name)} in ${placeOf(name)}, and cancels its retries.`,
     async submit() {
       await call('DELETE', jobPath(name));
-      go('jobs');
+      goAfterDialog('jobs');
       return `Deleted the job ${idOf(name)}.`;
     },
   });

@@ -2,8 +2,8 @@
 // What can be done with one key of a queue. Each action returns the notice of its result.
 
 import {command, query} from './api.js';
-import {ask, prepare} from './dialogs.js';
-import {go, outcome, warn} from './live.js';
+import {ask, goAfterDialog, prepare} from './dialogs.js';
+import {outcome, warn} from './live.js';
 import {applyChanges, fieldsOf, TEXT} from './settings.js';
 import {count, counted, fieldProblem, idOf, sentence} from './text.js';
 import {waitOf} from './why.js';
@@ -137,7 +137,7 @@ export async function eraseKey(queue, key) {
     async submit(values, report) {
       if (values.key !== key.trim()) throw fieldProblem('key', 'What you typed does not match the key, so nothing was erased.');
       const done = await changeKey('erase', {queue, key}, report);
-      go('queue', {name: queue, tab: 'keys'});
+      goAfterDialog('queue', {name: queue, tab: 'keys'});
       return outcome(
         `Erased the key ${key} with ${counted(done.erased_tasks, 'task')}, ${counted(done.erased_dead_letters, 'dead letter')} ` +
           `and ${counted(done.erased_history, 'finished task')}.`,

@@ -4,9 +4,10 @@
 import {explainSubscription, explainTopic, get, notLoaded, optional, pubsubPath, query, rows} from './api.js';
 import {attemptsView, failureText, requestCard} from './attempts.js';
 import {Pager} from './controls.js';
+import {goAfterDialog} from './dialogs.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
-import {address, go, parameter} from './live.js';
+import {address, parameter} from './live.js';
 import {messageActions} from './message_actions.js';
 import {causeOf, deliveriesOf, lettersButton, messageLetters, originalIdOf, sourceOf} from './message_letters.js';
 import {explained} from './messages.js';
@@ -127,7 +128,7 @@ function inSubscription(name, id) {
   /** @type {Awaited<ReturnType<typeof follow>>} */
   let fate;
   const letterActions = () => {
-    const source = messageLetters(name, () => go('dead-letters', {name}));
+    const source = messageLetters(name, () => goAfterDialog('dead-letters', {name}));
     const selection = {which: {ids: [id]}, count: 1, names: [title]};
     return [
       action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),

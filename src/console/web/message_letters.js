@@ -124,9 +124,11 @@ export const messageLetters = (subscription, then) => ({
       page_size: PAGE_SIZE,
       after: token,
     });
+    // A shard of 0.10.0 returns the messages of all sources.
+    const messages = rows(found.messages).filter((each) => !source || sourceOf(each) === source);
     return {
       next: found.next_after,
-      letters: rows(found.messages).map((message) => ({
+      letters: messages.map((message) => ({
         id: message.message_id,
         name: `Message ${message.message_id}`,
         href: address('message', {name: subscription, id: message.message_id}),

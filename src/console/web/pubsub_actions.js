@@ -3,8 +3,8 @@
 
 import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, optional, post, pubsubPath, query, rows} from './api.js';
 import {backlogDependents, subscriptionDependents, topicDependents} from './dependents.js';
-import {ask, prepare} from './dialogs.js';
-import {go, messageOf, warn} from './live.js';
+import {ask, goAfterDialog, prepare} from './dialogs.js';
+import {messageOf, warn} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {defaultProject} from './session.js';
 import {applyChanges, checkName, DURATION, fieldsOf, FLAG, idField, notZero, PAIRS, projectField, SECONDS, TEXT, WHOLE} from './settings.js';
@@ -121,7 +121,7 @@ const remove = (kind, name, consequence, notes) =>
     notes,
     async submit() {
       await call('DELETE', pubsubPath(name));
-      go(`${kind}s`);
+      goAfterDialog(`${kind}s`);
       return `Deleted the ${kind} ${idOf(name)}.`;
     },
   });
@@ -137,7 +137,7 @@ export const createTopic = () =>
         pubsubPath(fullName(values.project, 'topics', values.id)),
         applyChanges(TOPIC_SETTINGS, values).resource,
       );
-      go('topic', {name});
+      goAfterDialog('topic', {name});
       return `Created the topic ${idOf(name)}.`;
     },
   });
@@ -258,7 +258,7 @@ export async function createSubscription(topic) {
       const name = fullName(values.project, 'subscriptions', values.id);
       const save = () => call('PUT', pubsubPath(name), resource);
       await (values.createsTopics ? withMissingTopics({...resource, name}, save) : save());
-      go('subscription', {name});
+      goAfterDialog('subscription', {name});
       return `Created the subscription ${idOf(name)}.`;
     },
   });

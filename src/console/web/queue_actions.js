@@ -2,8 +2,8 @@
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
 import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, pathOf, post, tasksPath} from './api.js';
-import {ask, askIfInDoubt, prepare} from './dialogs.js';
-import {go, warn} from './live.js';
+import {ask, askIfInDoubt, goAfterDialog, prepare} from './dialogs.js';
+import {warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
@@ -53,7 +53,7 @@ export const createQueue = async () =>
         ...applyChanges(QUEUE_SETTINGS, values).resource,
         name: `${parent}/queues/${values.id}`,
       });
-      go('queue', {name: queue.name});
+      goAfterDialog('queue', {name: queue.name});
       return `Created the queue ${values.id}.`;
     },
   });
@@ -119,7 +119,7 @@ export async function deleteQueue(name) {
       `${counted(queue.dead_letters, 'dead letter')}. Its history and the settings of its keys are deleted too.`,
     async submit() {
       await call('DELETE', tasksPath(name));
-      go('queues');
+      goAfterDialog('queues');
       return `Deleted the queue ${idOf(name)}.`;
     },
   });
@@ -236,7 +236,7 @@ export function replayTask(task) {
     async submit() {
       const {missing} = await command('tasks:replay', request);
       if (missing) throw new Problem('The history no longer has this request, so it cannot be replayed.');
-      go('find-task', {find: originalId(idOf(name)), all: '1'});
+      goAfterDialog('find-task', {find: originalId(idOf(name)), all: '1'});
       return `Created a copy of ${id}.`;
     },
   });

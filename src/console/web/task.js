@@ -4,9 +4,10 @@
 
 import {explainQueue, explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
 import {attemptsView, failureText, headerOf, requestCard, requestLine} from './attempts.js';
+import {goAfterDialog} from './dialogs.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
-import {address, cache, go, parameter} from './live.js';
+import {address, cache, parameter} from './live.js';
 import {may, mayExplain} from './permissions.js';
 import {deleteTask, replayTask, runTask} from './queue_actions.js';
 import {secretsButton, shownUrl} from './secrets.js';
@@ -157,11 +158,11 @@ class Task {
     if (task.state !== 'DEAD_LETTER') {
       return [
         action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(task), {icon: 'play', style: 'primary'}),
-        action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(task, () => go('queue', {name: queue})), {style: 'danger'}),
+        action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(task, () => goAfterDialog('queue', {name: queue})), {style: 'danger'}),
       ];
     }
     const source = taskLetters(queue, (successor) =>
-      successor ? go('task', {name: successor}) : go('dead-letters', {name: queue}),
+      successor ? goAfterDialog('task', {name: successor}) : goAfterDialog('dead-letters', {name: queue}),
     );
     const selection = {which: {ids: [task.id]}, count: 1, names: [this.title]};
     return [
