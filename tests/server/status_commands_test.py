@@ -153,6 +153,18 @@ class Subscriptions(StatusCase):
         self.publish(1, attributes={"wanted": "yes"})
         self.assertEqual(len(self.pull("picky")), 1)
 
+    def test_what_a_seek_brings_back_after_a_restart_counts_as_backlog(self) -> None:
+        picky = f"{SUBSCRIPTIONS}/picky"
+        self.subscribe("picky", filter="attributes:wanted", retainAckedMessages=True)
+        self.publish(1, attributes={"wanted": "yes"})
+        self.acknowledge("picky", self.pull("picky"))
+        self.serve("--virtual-time")
+        self.publish(1)
+        self.assertEqual(self.explain(picky)["backlog"], 0)
+        self.call("POST", f"/v1/{picky}:seek", {"time": "2000-01-01T00:00:00Z"})
+        self.assertGreater(self.explain(picky)["backlog"], 0)
+        self.assertEqual(len(self.pull("picky")), 1)
+
     def test_a_key_that_its_subscriber_holds_is_reported(self) -> None:
         self.subscribe("ordered", enableMessageOrdering=True, ackDeadlineSeconds=600)
         poison, *_ = self.publish(3, orderingKey="eve")
