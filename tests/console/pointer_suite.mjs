@@ -4,11 +4,13 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {waitUntil} from '../conformance/node/server.mjs';
+import {pause, waitUntil} from '../conformance/node/server.mjs';
 import {Data} from './data.mjs';
 import {newTab, open, pageOf, responses, startServer, target} from './fixture.mjs';
+import {tapAt} from './walk.mjs';
 
 const REFRESH_MS = 2000;
+const PHONE = {viewport: {width: 360, height: 640}, hasTouch: true};
 
 async function middleOf(element) {
   await element.scrollIntoViewIfNeeded();
@@ -124,6 +126,60 @@ test('on a phone, a double tap does not press the red button that opens under th
   assert.equal(await requests('DELETE'), 0);
   await tab.submit('Delete task');
   assert.equal((await data.explain(queue)).tasks, 8);
+});
+
+// Opens the question whether to delete a task, and waits until it can be answered. `readAt` is the time from which that was so.
+async function startQuestion() {
+  const {server, queue} = await startQueue(1);
+  const tab = await open(pageOf('queue', queue), server.address, PHONE);
+  const requests = await watchRequests(tab);
+  await tab.page.evaluate(() => {
+    const {animate} = Element.prototype;
+    Element.prototype.animate = function (...how) {
+      return window.reading = animate.apply(this, how);
+    };
+  });
+  await tab.press('Delete t0');
+  await tab.read();
+  const readAt = await tab.page.evaluate('performance.timeOrigin + reading.startTime + reading.effect.getTiming().duration');
+  return {tab, requests, readAt, red: tab.button('Delete task')};
+}
+
+test('a tap that came too early does not cost the next one', async () => {
+  const {requests, readAt, red} = await startQuestion();
+  await pause(300);
+  await tapAt(readAt - 300, red);
+  assert.equal(await requests('DELETE'), 0);
+  await tapAt(readAt + 300, red);
+  assert.equal(await requests('DELETE'), 1);
+});
+
+test('a button that ignores a repeated tap turns pale again', async () => {
+  const {tab, requests, red} = await startQuestion();
+  const {x, y} = await middleOf(red);
+  const began = await tab.page.evaluate(([clientX, clientY]) => {
+    addEventListener('click', () => (window.state = window.reading.playState), {capture: true});
+    const down = new PointerEvent('pointerdown', {pointerType: 'touch', clientX, clientY}); // as on the button that opened the question
+    dispatchEvent(down);
+    return performance.timeOrigin + down.timeStamp;
+  }, [x, y]);
+  await pause(600);
+  await tapAt(began + 600, red);
+  assert.deepEqual([await requests('DELETE'), await tab.page.evaluate('state')], [0, 'running']);
+});
+
+test('a tap counts where a swipe has just begun', async () => {
+  const {server, queue} = await startQueue(1);
+  const tab = await open(pageOf('queue', queue), server.address, PHONE);
+  const requests = await watchRequests(tab);
+  const browser = await tab.page.context().newCDPSession(tab.page);
+  const point = await middleOf(tab.button('Resume'));
+  const began = Date.now() - 600;
+  // The browser cancels a pointer when it starts to scroll.
+  await browser.send('Input.dispatchTouchEvent', {type: 'touchStart', timestamp: began / 1000, touchPoints: [point]});
+  await browser.send('Input.dispatchTouchEvent', {type: 'touchCancel', timestamp: (began + 50) / 1000, touchPoints: []});
+  await tapAt(began + 600, tab.button('Resume'));
+  assert.equal(await requests(':resume'), 1);
 });
 
 test('each of several quick clicks turns a page', async () => {

@@ -4,6 +4,7 @@
 
 /** Where a click can change something on the server, or answers a question. Other buttons, such as Next, count every click. */
 const ACTIONS = '[data-action], dialog';
+const CONFIRMING = 'dialog .actions > :last-child';
 const ROW_BUTTONS = 'td.tools, .groups .actions';
 /** Long enough to aim and click. Without a limit, a forgotten pointer would freeze the page. */
 const AIMING_MS = 4000;
@@ -53,10 +54,16 @@ function dropRepeatedClick(event) {
   const isOnAction = isWithin(event, ACTIONS);
   const isRepeated = event.detail > 1 || (event.detail === 1 && isSecondTap());
   if (!isRepeated) beganOnAction = isOnAction;
-  if ((isRepeated && (beganOnAction || isOnAction)) || (event.detail > 0 && isEarly(event))) {
-    event.preventDefault();
-    event.stopPropagation();
+  if (isRepeated && (beganOnAction || isOnAction)) {
+    // Each further tap extends the gesture, so the button stays pale until the finger has paused.
+    if (reading && isWithin(event, CONFIRMING)) reading.currentTime = 0;
+  } else if (event.detail > 0 && isEarly(event)) {
+    forgetDowns();
+  } else {
+    return;
   }
+  event.preventDefault();
+  event.stopPropagation();
 }
 
 /** The same for Enter and Space, whether they are held or pressed twice. @param {KeyboardEvent} event */
@@ -81,10 +88,16 @@ function noteDown(event) {
   downs = [event, ...downs.slice(0, 1)];
 }
 
+/** A swipe, or a tap that came too early, has done nothing that the next tap could repeat. */
+function forgetDowns() {
+  downs = [];
+}
+
 export function watchPointer() {
   addEventListener('keydown', dropRepeatedKey, {capture: true});
   addEventListener('input', noteInput, {capture: true});
   addEventListener('pointerdown', noteDown, {capture: true});
+  addEventListener('pointercancel', forgetDowns, {capture: true});
   addEventListener('click', dropRepeatedClick, {capture: true});
   addEventListener('pointerover', (event) => {
     aimingUntil = isWithin(event, ROW_BUTTONS) ? performance.now() + AIMING_MS : 0;
