@@ -66,6 +66,7 @@ test('a partial count says so, and its action covers exactly what was counted', 
   await addLetters(data, 'billing', TOO_MANY);
   await tab.go(pageOf('dead-letters', kept));
   await tab.says('too many dead letters to count them all');
+  assert.doesNotMatch(await tab.text(), /Last seen/, 'newer dead letters have this cause too');
   const counted = await tab.page.locator('.share').innerText();
   await tab.press(`Delete ${counted.trim()} with this cause`);
   await tab.says('Only the oldest dead letters were counted');
@@ -190,6 +191,18 @@ test('a failing queue still names its paused key', async () => {
   assert.match(await attentionOf(tab, 'hooks'), /globex/);
   await tab.go(pageOf('queue', queue));
   assert.match(await tab.page.locator('.causes').innerText(), /globex/);
+});
+
+test('a throttled queue does not blame its key as well', async () => {
+  const data = new Data(await startServer());
+  const queue = await data.addQueue('hooks', {retryConfig: {minBackoff: '3600s'}});
+  responses.set('overloaded', () => ({status: 429}));
+  await data.addTasks(queue, 10, () => ({httpRequest: {url: `${target.url}/overloaded`}}));
+  await data.until(queue, ({status, troubled_key_count: count}) => status === 'THROTTLED' && count === 1);
+  const tab = await open('#/', data.server.address);
+  const text = await attentionOf(tab, 'hooks');
+  assert.match(text, /Throttled/);
+  assert.doesNotMatch(text, /The key/);
 });
 
 test('a rate limit is shown as it was set', async () => {

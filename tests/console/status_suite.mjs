@@ -73,7 +73,7 @@ test('the overview finds a failing subscription behind many with older messages'
   assert.doesNotMatch(await tab.text(), new RegExp(`${ALL_CLEAR}|order_by`));
 });
 
-for (const [trouble, line] of [['fails every attempt', 'Errors'], ['is paused with tasks waiting', 'Paused']]) {
+for (const [trouble, line] of [['failed its latest attempt', 'Errors'], ['is paused with tasks waiting', 'Paused']]) {
   test(`the overview gives no all-clear while a key ${trouble}`, async () => {
     const data = await startData();
     const taskOf = (key, path = '') => ({httpRequest: {url: target.url + path, headers: {'Sluice-Key': key}}});

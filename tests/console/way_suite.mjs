@@ -49,7 +49,7 @@ test('when an action removes the focused row, the next row gets the focus', asyn
   assert.match(await tab.page.evaluate('document.activeElement.innerText'), /^t2/);
 });
 
-test("a row's buttons are in view at every width", async () => {
+test("a row's buttons are in view at every width, and its times stay on one line", async () => {
   const data = new Data(await startServer());
   const queue = await data.addQueue('webhooks-of-european-customers', {retryConfig: {minBackoff: '3600s'}, ...overriding({'Sluice-Queue': 'no-retry=410'})});
   responses.set('wide', ({path}) => ({status: Number(path.slice(-3)), body: 'The receiver has no such endpoint'}));
@@ -63,6 +63,7 @@ test("a row's buttons are in view at every width", async () => {
       const overflows = await tab.page.locator('td.tools button:last-child').evaluateAll((all) =>
         all.map((button) => button.getBoundingClientRect().right > button.closest('.scroll').getBoundingClientRect().right));
       assert.deepEqual(overflows, [false], `${hash} at ${width} px`);
+      assert.ok(await tab.page.locator('td.n time').evaluateAll((all) => all.every((time) => time.getClientRects().length === 1)), `a time wraps at ${width} px`);
     }
   }
 });
@@ -82,6 +83,7 @@ test('a refusal is beside its field, and uses the labels of the form', async () 
   assert.match(await refusal('Save', 'Attempts per second', {'Attempts per second': '99999'}), /^Attempts per second must be/);
   assert.doesNotMatch(await refusal('Save', 'Minimum backoff', {'Attempts per second': '5', 'Minimum backoff': '2h'}), /_/);
   await refusal('Save', 'Dispatch deadline', {'Minimum backoff': '1s', 'Dispatch deadline': '1s'});
+  assert.match(await refusal('Save', 'Rate of each key', {'Dispatch deadline': '1m', 'Rate of each key': '5/x'}), /^Rate of each key: write a rate as/);
 
   await data.addTopic('orders');
   await tab.go('#/subscriptions');

@@ -126,7 +126,7 @@ export const groupsView = (source, found, shownMax, show, then) =>
             'div',
             {class: 'cause'},
             h('code', {}, group.text),
-            group.time && h('small', {}, 'Last seen ', ago(group.time, found.now)),
+            group.time && !isPartial(found) && h('small', {}, 'Last seen ', ago(group.time, found.now)),
           ),
           h(
             'div',

@@ -9,6 +9,8 @@ import {Problem} from './text.js';
 const PATH = /(?<![\w"'`/.:=-])[a-z]\w*(?:\.[a-z]\w*)*(?![\w/=-])/gi;
 /** The resource with which a message may begin. The form's title already names it. */
 const OWNER = /^(?:\w+ )?projects\/\S+: /;
+/** The header in which the console stores a queue's option. Only someone who has typed headers knows it. */
+const HEADER = /^Sluice-[\w-]+: (?:invalid setting ".*?": )?/;
 
 /** The server spells a path as `retry_config` or as `retryConfig`. @param {string} path */
 const partsOf = (path) => path.replace(/\[[^\]]*\]|_/g, '').toLowerCase().split('.').reverse();
@@ -35,7 +37,8 @@ export function refusedField(error, fields) {
 /** A refusal in the words of its form. It begins with the label of the refused field, if there is one.
  * @param {string} message @param {Field[]} fields @param {Field} [refused] */
 export function inFormWords(message, fields, refused) {
-  const text = message.replace(OWNER, '').replace(PATH, (path, at) => {
+  const reason = message.replace(OWNER, '');
+  const text = (refused && refused.name !== 'headers' ? reason.replace(HEADER, '') : reason).replace(PATH, (path, at) => {
     const field = fieldAt(path, fields);
     // A plain word, such as "rate", is a name only as the subject of the message. A host name can also end like a path.
     const isName = /_|[a-z][A-Z]/.test(path) || (at === 0 && field === refused);

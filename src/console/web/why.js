@@ -72,7 +72,7 @@ const RECEIVER_TROUBLES = {
 /** What is wrong with a key that is not yet reported as failing, by its status. @type {Record<string, string>} */
 const KEY_TROUBLES = {
   BLOCKED: 'is blocked by a failed task',
-  ERRORS: 'fails every attempt',
+  ERRORS: 'failed its latest attempt',
   UNRESPONSIVE: 'gets no response',
   PAUSED: 'is paused with tasks waiting',
 };
@@ -171,10 +171,10 @@ function keyLinks(name, some, total) {
 /** @param {Admin.Queue} queue */
 export const failingKeyLinks = (queue) => keyLinks(queue.name, rows(queue.failing_keys), queue.failing_key_count ?? 0);
 
-/** Whether `troubledKeysLine` adds anything. A failing queue already implies keys that fail, but not keys that are paused or hang.
- * @param {Admin.Queue} queue */
+/** Whether `troubledKeysLine` adds anything. A failing or throttled queue already implies keys that fail, but not keys
+ * that are paused or hang. @param {Admin.Queue} queue */
 export const hasUnnamedKeys = ({status, troubled_keys: keys}) =>
-  rows(keys).some((key) => status !== 'FAILING' || ['PAUSED', 'UNRESPONSIVE'].includes(key.status));
+  rows(keys).some((key) => !['FAILING', 'THROTTLED'].includes(status) || ['PAUSED', 'UNRESPONSIVE'].includes(key.status));
 
 /** Names the keys whose tasks do not get through, although they leave the status of their queue as it is.
  * @param {Admin.Queue} queue @returns {Child} */
