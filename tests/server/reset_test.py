@@ -347,8 +347,8 @@ class Wait(Case):
         now = datetime.datetime.fromisoformat(self.ok("GET", "/admin/v1/time")["now"])
         self.create_task(target.url, scheduleTime=(now + datetime.timedelta(hours=2)).isoformat())
         self.assertEqual(advice(MAIL)["advance_seconds"], 7200)
-        self.assertRegex(self.command("wait", "--timeout", "0s", code=1).stderr, "clock is stopped; advance it by 2h")
-        with self.assertRaisesRegex(TimeoutError, "clock is stopped; advance it by 2h"):
+        self.assertRegex(self.command("wait", "--timeout", "0s", code=1).stderr, "clock is stopped; let at least 2h pass.*run_for")
+        with self.assertRaisesRegex(TimeoutError, "clock is stopped; let at least 2h pass.*run_for"):
             self.server.wait(timeout=0)
         self.server.advance(7200)
         self.server.wait(timeout=SOON)

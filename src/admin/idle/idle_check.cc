@@ -98,7 +98,8 @@ responses::StoppedClock StoppedClockOf(Duration advance) {
   constexpr std::string_view kStopped = "the server runs on virtual time, so its clock is stopped";
   if (advance == absl::InfiniteDuration()) return {.text = std::string(kStopped)};
   const Duration rounded = absl::Ceil(advance, absl::Seconds(1));
-  return {.text = fmt::format("{}; advance it by {} so that more work can start, and wait again",
+  return {.text = fmt::format("{}; let at least {} pass so that more work can start, with "
+                              "time:run, run_for() in Python or runFor() in Node.js",
                               kStopped, DurationText(rounded)),
           .advance_seconds = absl::ToInt64Seconds(rounded)};
 }

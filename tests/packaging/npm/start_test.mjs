@@ -94,7 +94,7 @@ test('under virtual time, wait says how far to advance the clock', async (t) => 
   const server = await start({args: ['--queues', 'mail'], virtualTime: true});
   t.after(() => server.stop());
   command(server, 'tasks', 'create', 'mail', 'http://127.0.0.1:9/', '--delay', '1h');
-  await assert.rejects(server.wait({timeout: 0}), /clock is stopped; advance it by \d/);
+  await assert.rejects(server.wait({timeout: 0}), /clock is stopped; let at least \d.* runFor\(\)/);
 });
 
 test('wait reports the remaining work, and reset removes it', async (t) => {
