@@ -90,6 +90,32 @@ class Commands(ErasureCase):
                 self.assertEqual(http_call(self.server, "POST", f"/admin/v1/{call}:erase", resource | ids)[0], 400, ids)
         self.assertEqual((self.bodies("mail"), self.backlog("jobs")), (["kept"], 1))
 
+    def test_a_search_without_json_is_refused_because_it_quotes_bodies(self) -> None:
+        self.paused_queue("mail")
+        self.add_task(MAIL, "Hello jane", "one")
+        found = self.sluice("tasks", "find", "jane", "--queue", "mail").stdout
+        self.assertIn("add --json", self.sluice("tasks", "erase", "--queue", "mail", "-", "--yes", text=found, code=2).stderr)
+        self.assertEqual(self.bodies("mail"), ["Hello jane"])
+        self.sluice("tasks", "erase", "--queue", "mail", "-", "--yes", text="\r\n  one \r\n")
+        self.assertEqual(self.bodies("mail"), [])
+
+    def test_a_search_says_when_its_limit_may_hide_messages(self) -> None:
+        self.subscription([f"jane {n}" for n in range(12)])
+        search = "subscriptions", "peek", "jobs", "--search", "jane", "--json"
+        first = self.sluice(*search)
+        (last,) = re.findall(r"more may match.* --after (\d+)", first.stderr)
+        rest = self.sluice(*search, "--after", last)
+        self.assertEqual(rest.stderr, "")
+        self.assertEqual([decode(json.loads(line)["data"]) for line in rest.stdout.splitlines()], ["jane 10", "jane 11"])
+
+    def test_messages_are_erased_as_pull_and_publish_print_them(self) -> None:
+        self.subscription(["pulled", "kept"])
+        lines = self.sluice("pull", "jobs", "--limit", "1", "--json").stdout + self.sluice("publish", "jobs", "published", "--json").stdout
+        self.sluice("topics", "create", "other")
+        self.assertEqual(self.sluice("topics", "messages", "erase", "other", "-", "--yes", text=lines).stderr.count("in another topic"), 2)
+        self.sluice("topics", "messages", "erase", "jobs", "-", "--yes", text=lines)
+        self.assertEqual([decode(each["data"]) for each in self.rows("subscriptions", "peek", "jobs")], ["kept"])
+
 
 class Sweeps(ErasureCase):
     def setUp(self) -> None:

@@ -45,25 +45,34 @@ constexpr std::size_t kErasureLineBytesMax = std::size_t{256} << 20;
 using IdsToErase = std::map<std::string, std::set<std::string>>;
 
 /// Replaces the argument "-" by the lines of standard input. Of a line with a JSON object, it takes
-/// the member `field`.
+/// the first of the `members` that exists. A member of a nested object is written as "outer/inner".
 StatusOr<std::vector<std::string>> WithInputIds(const std::vector<std::string>& arguments,
-                                                const char* field) {
+                                                const std::vector<std::string>& members) {
   std::vector<std::string> texts = arguments;
   if (std::erase(texts, "-") == 0) return texts;
   std::size_t number = 0;
   const auto take = [&](std::string_view line) -> Status {
     const absl::string_view text = absl::StripAsciiWhitespace({line.data(), line.size()});
     if (!line.starts_with('{')) {
+      // Without --json, a search prints indented parts of bodies. The audit log would keep them.
+      if (line.starts_with("  ") && std::ranges::contains(text, ' ')) {
+        return InvalidArgument(
+            "line {} of standard input is not an ID; if it comes from a search, add --json to the "
+            "search",
+            number);
+      }
       texts.emplace_back(text);
       return {};
     }
     const auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
-    if (!json.contains(field) || !json.at(field).is_string()) {
-      return InvalidArgument("line {} of standard input is not a JSON object with the member {}",
-                             number, field);
+    for (const std::string& member : members) {
+      const nlohmann::json::json_pointer path("/" + member);
+      if (!json.contains(path) || !json.at(path).is_string()) continue;
+      texts.push_back(json.at(path).get<std::string>());
+      return {};
     }
-    texts.push_back(json.at(field).get<std::string>());
-    return {};
+    return InvalidArgument("line {} of standard input is not a JSON object with the member {}",
+                           number, members.front());
   };
   SLUICE_RETURN_IF_ERROR(ReadInputLines({.line_bytes_max = kErasureLineBytesMax,
                                          .take = take,
@@ -107,6 +116,15 @@ std::string ErasedText(const responses::TaskErased& erased) {
 
 std::string ErasedText(const responses::MessageErased& erased) {
   return Counted(erased.erased_messages, "message") + ", including copies";
+}
+
+const char* NotFoundText(const responses::TaskErased& /*erased*/) {
+  return "it is finished, already erased or misspelt";
+}
+
+const char* NotFoundText(const responses::MessageErased& /*erased*/) {
+  return "it is finished, already erased, misspelt or in another topic (for a dead letter, name "
+         "the dead letter topic)";
 }
 
 class EraseCommands {
@@ -170,7 +188,7 @@ void EraseCommands::AddFlags(CLI::App* command) {
 }
 
 CommandResult EraseCommands::EraseTasks() const {
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, "name"));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, {"name"}));
   IdsToErase ids;
   for (const std::string& text : texts) SLUICE_RETURN_IF_ERROR(AddTask(text, &ids));
   return Erase<responses::TaskErased, requests::EraseTask>(ids, "tasks:erase", "task");
@@ -204,8 +222,9 @@ Status EraseCommands::AddTask(const std::string& text, IdsToErase* ids) const {
 CommandResult EraseCommands::EraseMessages() const {
   const std::string topic = names_.Topic(resource_);
   SLUICE_RETURN_IF_ERROR(TopicName::Parse(topic).status());
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts,
-                          WithInputIds(arguments_, "message_id"));
+  // As printed by the admin commands, by `publish` and by `pull`.
+  const std::vector<std::string> members{"message_id", "messageId", "message/messageId"};
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, members));
   IdsToErase ids;
   for (const std::string& text : texts) {
     if (const std::string error = CheckMessageId(text); !error.empty())
@@ -241,8 +260,7 @@ CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
     }
     FlushOutput();
     for (const std::string& id : responses::OrEmpty(erased.not_found)) {
-      PrintError("not found: {} {} of {}; it is finished, already erased or misspelt", noun, id,
-                 resource);
+      PrintError("not found: {} {} of {}; {}", noun, id, resource, NotFoundText(erased));
     }
     if constexpr (requires { erased.leased; }) {
       if (erased.leased > 0)

@@ -392,14 +392,24 @@ CommandResult SubscriptionCommands::Peek(const std::vector<std::string>& names) 
   if (!after_.empty()) body.after = after_;
   if (!search_.empty()) body.filter = search_;
   std::uint64_t left = count_max_;
+  std::string last_id;
   SLUICE_RETURN_IF_ERROR(
-      ListAdmin(server_, kPeekMessages, body, &left, [this](const responses::Message& message) {
+      ListAdmin(server_, kPeekMessages, body, &left, [&](const responses::Message& message) {
+        last_id = message.message_id;
         if (is_json_) {
           PrintJson(message);
         } else {
           PrintPeeked(message);
         }
       }));
+  // In a pipe, the user would not otherwise notice that the results are incomplete.
+  if (!search_.empty() && left == 0) {
+    FlushOutput();  // so that a terminal shows the warning last
+    PrintError(
+        "warning: the search stopped after {}, and more may match; raise --limit, or continue with "
+        "--after {}",
+        Counted(count_max_, "message"), last_id);
+  }
   return ExitCode::kOk;
 }
 
