@@ -228,6 +228,32 @@ TEST(HeaderOptions, AnEntryWithATargetKeepsTheSettingsThatItDoesNotName) {
       ElementsAre("sluice-queue: jitter", "Sluice-Flow-Control: ordered"));
 }
 
+TEST(HeaderOptions, OrderReplacesAConcurrencyThatTheEntryDoesNotName) {
+  for (const std::string target : {"", "\n  http_target: {uri_override: {host: shop.example}}"}) {
+    SCOPED_TRACE(target);
+    front::testing::MachineEngine engine;
+    const auto apply = [&](const std::string& keys) {
+      return ApplyQueues(Entry(keys + target).value(), engine).failures;
+    };
+    const auto stored = [&engine] {
+      const engine::Reply reply =
+          Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
+      return Lines(std::get<core::Queue>(*reply).config.targets.http().headers).at(0);
+    };
+    EXPECT_THAT(apply("  flow_control: {rate: 5/s, concurrency: 4}"), IsEmpty());
+    EXPECT_THAT(apply("  flow_control: {ordered: true}"), IsEmpty());
+    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s ordered");
+    EXPECT_THAT(apply("  preset: webhooks"), IsEmpty());
+    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s ordered");
+
+    // Only an entry that says so turns the order off.
+    EXPECT_THAT(apply("  flowControl: {concurrency: 4}"),
+                ElementsAre(HasSubstr("ordered cannot be combined")));
+    EXPECT_THAT(apply("  flow_control: {concurrency: 4, ordered: false}"), IsEmpty());
+    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s concurrency=4");
+  }
+}
+
 /// Applies an entry to an empty engine, and returns the retry settings and headers of its queue.
 std::vector<std::string> SettingsOfNewQueue(const std::string& keys) {
   front::testing::MachineEngine engine;

@@ -72,6 +72,18 @@ std::vector<core::Header> WithUnnamedSettings(const std::vector<core::Header>& d
   return headers;
 }
 
+/// Order excludes a concurrency above 1, and a queue that is refused stops the server's start. So a
+/// concurrency that is only stored, or comes from a preset, gives way to the order.
+std::vector<core::Header> WithoutExcludedConcurrency(const QueueDeclaration& declaration,
+                                                     std::vector<core::Header> headers) {
+  constexpr std::string_view kKey = "flow_control.concurrency";
+  const HeaderOption* const option = &*std::ranges::find(HeaderOptions(), kKey, &HeaderOption::key);
+  const bool is_named = declaration.positions.contains(kKey) ||
+                        ReadHeaderOptions(declaration.header_overrides()).contains(option);
+  if (is_named || core::ParseQueueOptions(headers).ok()) return headers;
+  return WithHeaderOptions(std::move(headers), {{option, ""}});
+}
+
 /// The declared settings, with the options as header overrides.
 core::QueuePatch DeclaredPatch(const QueueDeclaration& declaration,
                                const core::QueueTargets& current) {
@@ -79,9 +91,10 @@ core::QueuePatch DeclaredPatch(const QueueDeclaration& declaration,
   core::TargetPatch targets = patch.targets == nullptr ? core::TargetPatch() : *patch.targets;
   if (declaration.options.empty() && !targets.headers) return patch;
   const std::vector<core::Header>& present = current.http().headers;
-  targets.headers =
+  targets.headers = WithoutExcludedConcurrency(
+      declaration,
       WithHeaderOptions(targets.headers ? WithUnnamedSettings(*targets.headers, present) : present,
-                        declaration.options);
+                        declaration.options));
   patch.targets = std::make_shared<const core::TargetPatch>(std::move(targets));
   return patch;
 }
