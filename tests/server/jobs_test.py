@@ -175,6 +175,20 @@ class Api(JobTest):
             move("--service-account", "")
             self.assertNotIn(kind, stored())
 
+    def test_an_audience_alone_changes_only_a_job_with_an_oidc_token(self):
+        def update(code, **token):
+            before = self.call("PATCH", f"/v1/{JOB}?updateMask=httpTarget", {"httpTarget": {"uri": "https://old.test/", **token}})["httpTarget"]
+            errors = self.sluice("jobs", "update", "j", "--token-audience", "shop", code=code).stderr
+            return before, self.call("GET", f"/v1/{JOB}")["httpTarget"], errors
+
+        self.serve("--virtual-time")
+        self.create(schedule="0 0 1 1 *")
+        account = {"serviceAccountEmail": "a@example.com"}
+        self.assertEqual(update(0, oidcToken=account)[1]["oidcToken"], {**account, "audience": "shop"})
+        for before, after, errors in update(1), update(1, oauthToken=account):
+            self.assertEqual(after, before)
+            self.assertIn("add --service-account EMAIL", errors)
+
     def test_an_update_prints_no_secret_of_a_url(self):
         self.serve("--topics", "ticks:clock")
         url = "https://me:secret@example.com/hooks/path?token=secret"

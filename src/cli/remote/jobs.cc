@@ -191,6 +191,21 @@ Status JobCommands::RunNow(const std::string& name) const {
   return {};
 }
 
+/// UpdateJob would ignore an audience without an OIDC token, and remove an OAuth token for it.
+Status CheckAudienceHasToken(const PublicApi& service, const std::string& name,
+                             const ResourcePatch& patch) {
+  if (!patch.Names("httpTarget.oidcToken.audience") ||
+      patch.Names("httpTarget.oidcToken.serviceAccountEmail")) {
+    return {};
+  }
+  SLUICE_ASSIGN_OR_RETURN(const Json job, service.Get(name, ""));
+  if (job.contains(Json::json_pointer("/httpTarget/oidcToken"))) return {};
+  return FailedPrecondition(
+      "{} was not changed, because it has no OIDC token for --token-audience; add "
+      "--service-account EMAIL to give it one",
+      name);
+}
+
 Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
   SLUICE_ASSIGN_OR_RETURN(ResourcePatch patch, settings_.Patch(names_));
   const std::size_t targets =
@@ -206,6 +221,7 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
   } else {
     SLUICE_RETURN_IF_ERROR(CheckNoCredentialMoves(
         service, name, patch, {"httpTarget", "uri", "--service-account", "--token-audience"}));
+    SLUICE_RETURN_IF_ERROR(CheckAudienceHasToken(service, name, patch));
     // An empty --service-account removes a token of either kind.
     if (settings_.ValueOf("service-account") == "") patch.mask += ",httpTarget.oauthToken";
     for (const std::string& path : patch.merged_maps) {
