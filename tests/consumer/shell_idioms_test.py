@@ -20,6 +20,8 @@ from terminal import Terminal
 AS_PROCESS_ONE = "unshare", "--user", "--map-root-user", "--pid", "--kill-child"
 # It adopts orphans (36 is PR_SET_CHILD_SUBREAPER) and never reaps them, like process 1 of many containers.
 BELOW_A_LAZY_INIT = sys.executable, "-c", "import ctypes, subprocess, sys; ctypes.CDLL(None).prctl(36, 1, 0, 0, 0); subprocess.call(sys.argv[1:])"
+# The kernel suspends a process group only if its parent is in the same session, as a shell is.
+AS_A_JOB = sys.executable, "-c", "import subprocess, sys; subprocess.call(sys.argv[1:], process_group=0)"
 AFTER_THE_COMMAND = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done"  # in a subshell, $$ is still the command
 UNTIL_GO = "until [ -e go ]; do sleep 0.02; done"
 # `timeout` starts a process group. Its step holds a lock for as long as it lives, and has a limit in case a test fails.
@@ -183,6 +185,15 @@ class Commands:
         self.wait_until_done()
         process.send_signal(signal.SIGHUP)
         self.assert_ends(process)
+
+    def test_ctrl_z_does_not_suspend_it(self):
+        self.start(f"echo $PPID begun >runs; {UNTIL_GO}", launcher=AS_A_JOB)
+        self.wait_for("begun", "runs")
+        worker = int(self.read("runs").split()[0])
+        self.addCleanup(os.kill, worker, signal.SIGKILL)
+        os.killpg(worker, signal.SIGTSTP)
+        self.write("go", "")
+        self.wait_until_done()
 
     def test_under_nohup_a_hangup_stops_and_repeats_nothing(self):
         process = self.start(f"echo begun >>runs; {UNTIL_GO}", launcher=["nohup"])

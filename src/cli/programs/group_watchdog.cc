@@ -128,6 +128,9 @@ Status GroupWatchdog::EnsureRunning() {
   const env::MutexLock lock(mutex_);
   if (watchdog_ > 0 && ::waitpid(watchdog_, nullptr, WNOHANG) == 0) return absl::OkStatus();
   watchdog_ = -1;
+  // After Ctrl-Z, the commands would run on while their leases expire, and the watchdog would see
+  // nothing wrong.
+  ::signal(SIGTSTP, SIG_IGN);
   if (sessions_ == nullptr) {
     void* const memory = ::mmap(nullptr, kBitmapWords * sizeof *sessions_, PROT_READ | PROT_WRITE,
                                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
