@@ -29,8 +29,8 @@ std::size_t LongestMatch(const std::vector<std::string_view>& secrets, std::stri
 
 bool IsCredentialHeader(std::string_view name) {
   // src/console/web/secrets.js has the same words.
-  constexpr std::array kWords{"auth",       "cookie", "token", "secret", "password",
-                              "credential", "apikey", "-key",  "_key"};
+  constexpr std::array kWords{"auth",   "cookie", "token",   "secret", "password", "credential",
+                              "apikey", "jwt",    "session", "-key",   "_key"};
   const std::string lower = absl::AsciiStrToLower(std::string(name));
   if (lower.starts_with("sluice-") || lower.ends_with("idempotency-key")) return false;
   return std::ranges::any_of(

@@ -7,7 +7,7 @@ import {button} from './widgets.js';
 
 const MASK = '********';
 /** src/base/redact.cc has the same words. */
-const CREDENTIAL = /auth|cookie|token|secret|password|credential|apikey|[-_]key/i;
+const CREDENTIAL = /auth|cookie|token|secret|password|credential|apikey|jwt|session|[-_]key/i;
 const HARMLESS = /^sluice-|^x-goog-pubsub-ordering-key$|idempotency-key$/i;
 
 let areShown = false;
