@@ -17,7 +17,7 @@ bool IsShortenedId(std::string_view id) {
          core::IdBeforeMark(id).size() == core::kOriginalIdBytesKept;
 }
 
-bool LooksGenerated(std::string_view id) {
+bool MayBeGeneratedId(std::string_view id) {
   return id.size() == core::kGeneratedIdLength &&
          id.find_first_not_of("0123456789") == std::string_view::npos;
 }
@@ -27,7 +27,7 @@ std::array<std::string_view, 3> IdsWithin(std::string_view id) {
   const std::string_view original = core::IdBeforeMark(id);
   const std::string_view first = core::FirstIdInCopyId(id);
   // A redrive renames only generated ids. Any other text is a client's choice, and links nothing.
-  const bool was_renamed = LooksGenerated(original) && LooksGenerated(first);
+  const bool was_renamed = MayBeGeneratedId(original) && MayBeGeneratedId(first);
   return {id, IsShortenedId(id) ? "" : original, was_renamed ? first : ""};
 }
 
