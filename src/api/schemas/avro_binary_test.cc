@@ -18,7 +18,7 @@ using namespace std::string_literals;
 AvroTypes Types(std::string_view definition) {
   StatusOr<AvroTypes> types = ReadAvroTypes(definition);
   EXPECT_TRUE(types.ok()) << definition << ": " << types.status();
-  return types.ok() ? *std::move(types) : AvroTypes{{}};
+  return std::move(types).value_or(AvroTypes{{}});
 }
 
 /// The message as JSON text.

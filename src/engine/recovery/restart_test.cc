@@ -152,8 +152,9 @@ TEST_F(Restarting, TheOnlyKeyOfAQueueStaysPaused) {
 TEST_F(Restarting, TheTasksOfAnEarlierReleaseBelongToAKeyOnlyIfTheyNameIt) {
   for (const bool has_key : {false, true}) {
     const core::Incarnation queue = Get<core::Queue>(CreateQueue{kMail, {}}).incarnation;
-    AddTask(kMail, has_key ? std::vector<core::Header>{{"Sluice-Key", "acme"}}
-                           : std::vector<core::Header>());
+    std::vector<core::Header> headers;
+    if (has_key) headers.push_back({"Sluice-Key", "acme"});
+    AddTask(kMail, headers);
     Restart();
     EXPECT_EQ(Keys().unattributed_tasks, 0U);
     Put(store::FlowKey(queue, ""), EncodeFlow({.key = has_key ? "acme" : "host:80"}));
