@@ -55,7 +55,7 @@ StatusOr<std::vector<std::string>> WithInputIds(const std::vector<std::string>& 
     const absl::string_view text = absl::StripAsciiWhitespace({line.data(), line.size()});
     if (!line.starts_with('{')) {
       // Without --json, a search prints indented parts of bodies. The audit log would keep them.
-      if (line.starts_with("  ") && std::ranges::contains(text, ' ')) {
+      if (line.starts_with("  ") && text.find(' ') != text.npos) {
         return InvalidArgument(
             "line {} of standard input is not an ID; if it comes from a search, add --json to the "
             "search",
