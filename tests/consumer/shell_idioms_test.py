@@ -195,6 +195,16 @@ class Commands:
         self.write("go", "")
         self.wait_until_done()
 
+    def test_ctrl_z_does_not_leave_the_reader_of_its_output_suspended(self):
+        pipeline = [*AS_A_JOB, "sh", "-c", '"$@" | cat >/dev/null', "sh"]
+        self.start(f"echo $PPID begun >runs; {UNTIL_GO}; head -c 2000000 /dev/zero", launcher=pipeline)
+        self.wait_for("begun", "runs")
+        job = os.getpgid(int(self.read("runs").split()[0]))
+        self.addCleanup(os.killpg, job, signal.SIGKILL)
+        os.killpg(job, signal.SIGTSTP)
+        self.write("go", "")
+        self.wait_until_done()
+
     def test_under_nohup_a_hangup_stops_and_repeats_nothing(self):
         process = self.start(f"echo begun >>runs; {UNTIL_GO}", launcher=["nohup"])
         self.wait_for("begun", "runs")

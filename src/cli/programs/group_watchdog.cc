@@ -108,6 +108,10 @@ std::uint64_t PendingSignalsOf(pid_t process) {
   return signals;
 }
 
+/// Ctrl-Z also suspends the rest of a pipeline, such as `tee`. The shell would go on waiting for
+/// this process, which would block once its output had filled the pipe.
+void UndoSuspension(int /*signal*/) { ::kill(0, SIGCONT); }
+
 Status WatchdogError() {
   return Unavailable("cannot start the watchdog process: {}",
                      std::system_category().message(errno));
@@ -130,7 +134,7 @@ Status GroupWatchdog::EnsureRunning() {
   watchdog_ = -1;
   // After Ctrl-Z, the commands would run on while their leases expire, and the watchdog would see
   // nothing wrong.
-  ::signal(SIGTSTP, SIG_IGN);
+  ::signal(SIGTSTP, UndoSuspension);
   if (sessions_ == nullptr) {
     void* const memory = ::mmap(nullptr, kBitmapWords * sizeof *sessions_, PROT_READ | PROT_WRITE,
                                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
