@@ -20,6 +20,7 @@
 #include "config/config.h"
 #include "config/engine_call.h"
 #include "config/queue_apply.h"
+#include "core/tasks/commands/sign_header.h"
 #include "core/tasks/flows/queue_options.h"
 #include "front/tasks/testing/machine_engine.h"
 
@@ -208,7 +209,10 @@ TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
 }
 
 TEST(HeaderOptions, AnEntryWithATargetKeepsTheSettingsThatItDoesNotName) {
-  front::testing::MachineEngine engine;
+  const struct : core::SecretDirectory {
+    bool Has(std::string_view name, std::string_view) const override { return name == "hooks"; }
+  } secrets{};
+  front::testing::MachineEngine engine({.signing_secrets = &secrets});
   const auto apply = [&engine](const std::string& keys) {
     EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).failures, IsEmpty());
     EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).changes, IsEmpty());

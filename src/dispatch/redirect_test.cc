@@ -74,14 +74,15 @@ TEST(Redirect, OnlyHttpLocationsAreFollowed) {
 
 TEST(Redirect, AnotherSchemeHostOrPortIsAnotherOrigin) {
   const auto is_same = [](std::string_view location) {
-    return FollowRedirect(HttpMethod::kPost, "https://a:1/x", 307, location)->is_same_origin;
+    return FollowRedirect(HttpMethod::kPost, "https://a:1/x", 307, location).value().is_same_origin;
   };
   EXPECT_TRUE(is_same("https://a:1/y?z"));
   EXPECT_TRUE(is_same("HTTPS://A:1/y"));
   EXPECT_FALSE(is_same("http://a:1/x"));
   EXPECT_FALSE(is_same("https://a:2/x"));
   EXPECT_FALSE(is_same("https://b:1/x"));
-  EXPECT_FALSE(is_same("https://a:1.b/x"));
+  EXPECT_FALSE(is_same("https://a:12/x"));
+  EXPECT_FALSE(FollowRedirect(HttpMethod::kPost, "https://a:1/x", 307, "https://a:1.b/x"));
 }
 
 }  // namespace

@@ -358,7 +358,9 @@ TEST_F(DeadLetterTopic, NameOnlyTheirLastOriginWhenForwardedTwice) {
   const auto letters = harness_.Pull("deepest");
   ASSERT_THAT(letters, SizeIs(1));
   const auto attributes = AttributesOf(letters[0].view());
-  EXPECT_THAT(attributes, SizeIs(7));
+  EXPECT_THAT(attributes, SizeIs(8));
+  EXPECT_EQ(letters[0].view().FindAttribute("SluiceOriginalMessage"),
+            "projects/p/topics/top/messages/1");
   EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceSubscription"), "letters");
   EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceDeliveryCount"), "6");
 }
