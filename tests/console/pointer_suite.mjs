@@ -136,7 +136,8 @@ async function startQuestion() {
   await tab.page.evaluate(() => {
     const {animate} = Element.prototype;
     Element.prototype.animate = function (...how) {
-      return window.reading = animate.apply(this, how);
+      window.reading = animate.apply(this, how);
+      return window.reading;
     };
   });
   await tab.press('Delete t0');
