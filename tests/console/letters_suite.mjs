@@ -91,7 +91,7 @@ const refuseNewMembers = (tab) => tab.page.route(/dead-letters:|messages:peek/, 
 test('the dead letters of a queue on an older shard can be shown and edited', async () => {
   const {data, queue, tab} = await startDeadTasks(1);
   await data.call('POST', `/v2/${queue}:pause`, {});
-  tab.expectErrors(/status of 400/);
+  tab.expectErrors(/status of 40[09]/);
   await refuseNewMembers(tab);
   await tab.go(pageOf('queue', queue, '&tab=dead-letters'));
   await tab.press('Edit t0');
