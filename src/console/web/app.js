@@ -245,9 +245,11 @@ function openProject(project) {
   open();
 }
 
-function open() {
+function open({takesFocus = false} = {}) {
   dropQuestions();
   leavePlace();
+  // Before drawing, because a chart redraws the page when it loses the focus.
+  if (takesFocus) main.focus({preventScroll: true});
   const {parameters} = here();
   // A link may name the project. The tab remembers it; the links of the pages do not.
   if ('project' in parameters) {
@@ -265,10 +267,7 @@ live.refresh = () => visit.refresh();
 live.logIn = () => logIn || showLogIn(token.get() !== null);
 history.scrollRestoration = 'manual';
 addEventListener('pagehide', savePlace);
-addEventListener('hashchange', () => {
-  open();
-  main.focus({preventScroll: true});
-});
+addEventListener('hashchange', () => open({takesFocus: true}));
 document.addEventListener('visibilitychange', () => document.hidden || live.isPaused || visit.refresh());
 part('skip').onclick = () => main.focus();
 watchPointer();
