@@ -245,11 +245,9 @@ function openProject(project) {
   open();
 }
 
-function open({takesFocus = false} = {}) {
+function open() {
   dropQuestions();
   leavePlace();
-  // Before drawing, because a chart redraws the page when it loses the focus.
-  if (takesFocus) main.focus({preventScroll: true});
   const {parameters} = here();
   // A link may name the project. The tab remembers it; the links of the pages do not.
   if ('project' in parameters) {
@@ -267,7 +265,10 @@ live.refresh = () => visit.refresh();
 live.logIn = () => logIn || showLogIn(token.get() !== null);
 history.scrollRestoration = 'manual';
 addEventListener('pagehide', savePlace);
-addEventListener('hashchange', () => open({takesFocus: true}));
+addEventListener('hashchange', () => {
+  open();
+  main.focus({preventScroll: true});
+});
 document.addEventListener('visibilitychange', () => document.hidden || live.isPaused || visit.refresh());
 part('skip').onclick = () => main.focus();
 watchPointer();

@@ -143,7 +143,8 @@ export class Charts {
         onpointermove,
         onkeydown,
         onpointerleave: () => this.select(null),
-        onblur: () => this.select(null),
+        // A redraw that removes the focused chart causes this event, and must end before the next one begins.
+        onblur: () => queueMicrotask(() => this.select(null)),
       },
       h(
         'svg',
