@@ -12,6 +12,12 @@ namespace sluice {
 
 inline constexpr std::uint64_t kDiskReserveBytes = 128u << 20;
 
+/// What the attempts of tasks leave free. It is more than merges leave, so that a purge or a
+/// deletion can still free space after the queues have stopped.
+[[nodiscard]] constexpr std::uint64_t FreeBytesLeftByAttempts(std::uint64_t reserve_bytes) {
+  return reserve_bytes / 16 * 5;
+}
+
 /// What a merge or a rewrite of the store's tables leaves free. A flush may run at the same time.
 [[nodiscard]] constexpr std::uint64_t FreeBytesLeftByMerges(std::uint64_t reserve_bytes) {
   return reserve_bytes / 4;
@@ -19,6 +25,11 @@ inline constexpr std::uint64_t kDiskReserveBytes = 128u << 20;
 
 /// What moving the messages of a segment, or staging a backup, leaves free.
 [[nodiscard]] constexpr std::uint64_t FreeBytesLeftByMoves(std::uint64_t reserve_bytes) {
+  return reserve_bytes / 8;
+}
+
+/// What erasing the records of purged tasks leaves free.
+[[nodiscard]] constexpr std::uint64_t FreeBytesLeftByPurges(std::uint64_t reserve_bytes) {
   return reserve_bytes / 8;
 }
 

@@ -62,7 +62,7 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
     case kDiskSpace:
       return "the task gets no further attempt, and waits for disk space to become a dead letter";
     case kDiskSlowdown:
-      return "the queue has slowed down, because the disk is full and too few of its tasks succeed";
+      return "the queue has slowed down or stopped, because the disk is full";
     case kGivenUp:
       return "the task gets no further attempt, and will become a dead letter";
   }

@@ -46,7 +46,7 @@ std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {
 std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
                                         const core::QueueStats& stats, Time now) {
   std::vector<core::Wait> waits;
-  if (stats.paused_for_disk_until)
+  if (stats.paused_for_disk_until || stats.is_stopped_for_disk)
     waits.push_back({Reason::kDiskSlowdown, stats.paused_for_disk_until});
   const bool is_throttled = stats.effective_rate < config.rate.max_dispatches_per_second;
   const double tokens_at_limit = std::clamp<double>(config.rate.max_burst_size, 1,

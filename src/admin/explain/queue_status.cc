@@ -42,7 +42,7 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
     if (is_mostly_failing && !is_overloaded) return QueueStatus::kFailing;
     if (is_throttled) return QueueStatus::kThrottled;
   }
-  if (stats.is_stalled || stats.paused_for_disk_until ||
+  if (stats.is_stalled || stats.paused_for_disk_until || stats.is_stopped_for_disk ||
       (stats.lacks_server_capacity && stats.in_flight == 0))
     return QueueStatus::kStalled;
   // Only successes raise the rate, so an idle queue keeps its throttle, which then delays nothing.

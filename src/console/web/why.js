@@ -35,7 +35,7 @@ const REASONS = {
   HELD: 'Deliveries are held',
   TURN: "Waiting for the key's turn",
   DISK_SPACE: 'Waiting for disk space',
-  DISK_SLOWDOWN: 'Slowed down by a full disk',
+  DISK_SLOWDOWN: 'Held up by a full disk',
   GIVEN_UP: 'Becoming a dead letter',
   NO_TASKS: 'Nothing to send',
   NO_BACKLOG: 'Nothing to deliver',

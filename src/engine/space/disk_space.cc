@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/disk_reserve.h"
+
 namespace sluice::engine {
 
 DiskSpace MeasureDiskSpace(std::uint64_t reserve_bytes, const log::Log& log,
@@ -16,6 +18,8 @@ DiskSpace MeasureDiskSpace(std::uint64_t reserve_bytes, const log::Log& log,
   return {.is_tight = is_low || free < 2 * reserve_bytes,
           .is_low = is_low,
           .is_critical = left < reserve_bytes / 2,
+          .is_exhausted = left < FreeBytesLeftByAttempts(reserve_bytes),
+          .is_at_minimum = left < FreeBytesLeftByPurges(reserve_bytes),
           .spare_bytes = is_low ? 0 : left - std::min(left, reserve_bytes)};
 }
 

@@ -20,6 +20,10 @@ struct DiskSpace {
   bool is_low = false;
   /// Less than half of the reserve will be left once the store has flushed.
   bool is_critical = false;
+  /// Less than FreeBytesLeftByAttempts will be left by then.
+  bool is_exhausted = false;
+  /// Less than FreeBytesLeftByPurges will be left by then.
+  bool is_at_minimum = false;
   /// What will be free beyond the reserve once the store has flushed.
   std::uint64_t spare_bytes = 0;
 };

@@ -71,6 +71,10 @@ void PurgeFlows(MachineState& state, QueueRuntime& queue);
 /// Continues to erase purged flows after a restart, which may have interrupted that work.
 void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue);
 
+/// Loads the next part of an unfinished rescan. A rescan writes for each flow, so it pauses while
+/// the disk's reserve is at its minimum.
+void RequestRescan(MachineState& state, QueueRuntime& queue);
+
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
                  std::span<const Turn> turns, bool is_complete);
 

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps the machine from spending the reserve of a full disk (docs/adr/0015). There are two rules:
+// Keeps the machine from spending the reserve of a full disk (docs/adr/0015). Its rules are:
 //
 // - A copy of a task's data needs room. Without it, a task that should become a dead letter stays
 //   in its queue and is not sent, and requests and responses are not kept.
 // - A turn that does not end its task rewrites the task's progress, and the store cannot drop the
 //   old version. So while there is no room, a queue in which too few turns succeed is slowed down.
+// - Many slow queues add up, and even a success can write more than it frees. So while the reserve
+//   is exhausted, no queue gets a turn, and expired tombstones stay.
+// - Erasing purged tasks and keys takes space before it frees any, so it pauses at the reserve's
+//   minimum.
 //
 // Threading: only the machine's thread.
 
@@ -16,7 +20,8 @@
 
 namespace sluice::core {
 
-/// Ends the waits of all queues if `room` is the first in a while that allows a copy.
+/// Ends the waits of all queues if `room` is the first in a while that allows a copy. Also
+/// stops or restarts all queues if `is_exhausted` has changed.
 void SetDiskRoom(MachineState& state, const DiskRoom& room);
 
 /// Returns whether a copy may be stored, and counts it if so. The last copy may take more room than
@@ -31,7 +36,7 @@ void SetDiskRoom(MachineState& state, const DiskRoom& room);
 
 /// Counts a turn of the queue, and pauses the queue if it has wasted too many.
 void CountTurnOnFullDisk(const MachineState& state, QueueRuntime& queue, Time now);
-/// Notes that an attempt has failed, or that a task has had to wait at its turn.
+/// Notes that an attempt has failed, or that a turn has found a task that has to wait.
 void CountFailureOnFullDisk(const MachineState& state, QueueRuntime& queue);
 /// Lets a success make up for some turns, and ends the pause.
 void CountSuccessOnFullDisk(const MachineState& state, QueueRuntime& queue);
