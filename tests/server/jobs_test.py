@@ -562,6 +562,18 @@ class Configuration(JobTest):
         self.assertEqual(sorted(each.header("X-CloudScheduler-JobName") for each in self.target.requests), ["a-new"])
         self.assertEqual(self.states(), {"a-new": "ENABLED", "b3": "PAUSED", "b4": "ENABLED", "d": "ENABLED"})
 
+    def test_an_entry_that_matches_a_paused_and_a_running_job_replaces_the_running_one(self):
+        self.serve(*self.declare("a1", "a2"))
+        self.sluice("jobs", "pause", "a1")
+        self.serve(*self.declare("a3"))
+        self.assertEqual(self.states(), {"a1": "PAUSED", "a3": "ENABLED"})
+
+    def test_a_paused_and_a_running_job_that_are_renamed_together_keep_their_states(self):
+        self.serve(*self.declare("a1", "a2"))
+        self.sluice("jobs", "pause", "a1")
+        self.serve(*self.declare("a3", "a4"))
+        self.assertEqual(self.states(), {"a3": "PAUSED", "a4": "ENABLED"})
+
     def rename(self, old, new):
         self.declare(new)
         self.server.process.send_signal(signal.SIGHUP)

@@ -91,12 +91,18 @@ class Model:
 
     def apply(self, file: File) -> None:
         removed = sorted(name for name, job in self.jobs.items() if job.is_listed and name not in file.entries)
+        replaced = {}
+        for name, entry in file.entries.items():
+            if name not in self.jobs and (old := next((each for each in removed if self.jobs[each].entry == entry), None)):
+                removed.remove(old)
+                replaced[name] = old
+        for name, old in sorted(replaced.items()):
+            running = [each for each in removed if self.jobs[each].entry == self.jobs[old].entry and not self.jobs[each].is_paused]
+            if self.jobs[old].is_paused and running:
+                replaced[name], removed[removed.index(running[0])] = running[0], old
         for name, entry in file.entries.items():
             if name not in self.jobs:
-                old = next((each for each in removed if self.jobs[each].entry == entry), None)
-                if old is not None:
-                    removed.remove(old)
-                self.jobs[name] = Job(entry) if old is None else self.jobs.pop(old)
+                self.jobs[name] = self.jobs.pop(replaced[name]) if name in replaced else Job(entry)
             self.jobs[name].entry = entry
         for name in removed:
             if file.entries and not self.jobs[name].is_paused and not self.jobs[name].is_changed:
