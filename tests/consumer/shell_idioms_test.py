@@ -143,6 +143,30 @@ class Commands:
         self.assert_ends(process)
         self.assertIn("cleaned\n", self.read("out"))
 
+    def test_a_step_may_clean_up_after_its_shell_has_died(self):
+        cleanup = 'trap "" TERM; sleep 0.3; echo cleaned; exit'
+        self.write("step", f"trap '{cleanup}' TERM; echo ready; while :; do sleep 0.02; done")
+        process = self.start("timeout 120 sh step; true", flags=["--grace", "3s"])
+        self.wait_for("ready\n")
+        process.terminate()
+        self.assert_ends(process)
+        self.assertIn("cleaned\n", self.read("out"))
+
+    def test_the_commands_of_a_worker_inside_a_command_end_with_the_outer_run(self):
+        self.sluice("work", "enqueue", "--store", "inner", "key")
+        inner = shlex.join([self.binary, "work", "run", "--store", "inner", "--", "sh", "-c", f"{LOCKED_STEP}; true"])
+        process = self.start(f"{inner}; true", flags=["--grace", "100ms"])
+        self.wait_for("locked", "step")
+        process.terminate()
+        self.assert_ends(process)
+        self.wait_until_unlocked()
+
+    def test_the_work_includes_processes_that_start_a_successor_and_exit(self):
+        chain = "f() { if [ $1 -gt 1 ]; then f $(($1 - 1)) & else sleep 0.05; echo ended >>runs; fi; }"
+        self.start(f"echo begun >>runs; {chain}; f 100 &", 10, BELOW_A_LAZY_INIT)
+        self.wait_until_done()
+        self.assertEqual(self.read("runs").split(), ["begun", "ended"] * 10)
+
     def test_other_process_groups_end_with_a_failed_command(self):
         self.start(f"[ -e step ] && exit; {LOCKED_STEP} & until [ -s step ]; do sleep 0.01; done; exit 3")
         self.wait_for("exit code 3")

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <fstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_split.h"
@@ -86,15 +87,21 @@ bool BackgroundWork::IsRunning() {
 
 bool BackgroundWork::HasRunningMember() {
   bool shows_own_group = false;
+  std::vector<pid_t> zombies;
   for (const SessionMember& member : MembersOfSession(session_)) {
     if (!IsZombie(member.process)) {
       last_seen_running_ = member.process;
       return true;
     }
+    zombies.push_back(member.process);
     shows_own_group |= member.group == session_;
     ::waitpid(member.process, nullptr, WNOHANG);  // in case we have inherited it
   }
-  return !shows_own_group && ::kill(-session_, 0) == 0;
+  // A process that has just exited may have left a child that was born after the search.
+  std::ranges::sort(zombies);
+  const bool has_new_zombie = !std::ranges::includes(zombies_, zombies);
+  zombies_ = std::move(zombies);
+  return has_new_zombie || (!shows_own_group && ::kill(-session_, 0) == 0);
 }
 
 }  // namespace sluice::cli

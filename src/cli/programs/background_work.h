@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include <functional>
+#include <vector>
 
 #include "sluice/time.h"
 
@@ -41,6 +42,7 @@ class BackgroundWork {
   const pid_t session_;
   bool has_ended_ = false;
   pid_t last_seen_running_ = 0;  // saves the search while this process runs
+  std::vector<pid_t> zombies_;   // those of the last search that found nothing else, sorted
 };
 
 }  // namespace sluice::cli

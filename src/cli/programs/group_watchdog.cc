@@ -67,6 +67,13 @@ std::span<char> CommandLineMemory() {
   return {program_invocation_name, static_cast<std::size_t>(file.gcount())};
 }
 
+/// Returns once every process has closed the write end of a pipe that carries no data.
+void AwaitEndOfPipe(int read_end) {
+  char byte = 0;
+  while (::read(read_end, &byte, 1) < 0 && errno == EINTR) {
+  }
+}
+
 /// Runs in the fork of a process with threads: only async-signal-safe calls are allowed.
 [[noreturn]] void RunWatchdog(int lifeline, const std::atomic<std::uint64_t>* sessions,
                               std::span<char> command_line, long descriptors_max) {
@@ -74,6 +81,9 @@ std::span<char> CommandLineMemory() {
   sigset_t all;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  // If the parent is part of another worker's command, that worker kills the parent's whole
+  // session.
+  ::setsid();
   ::prctl(PR_SET_NAME, kWatchdogName.data());
   if (!command_line.empty()) {
     std::ranges::fill(command_line, '\0');
@@ -84,9 +94,7 @@ std::span<char> CommandLineMemory() {
   if (::syscall(SYS_close_range, 1U, ~0U, 0U) != 0) {  // before Linux 5.9
     for (int fd = 1; fd < descriptors_max; ++fd) ::close(fd);
   }
-  char byte = 0;
-  while (::read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
-  }
+  AwaitEndOfPipe(STDIN_FILENO);
   KillSessions(sessions);
   ::_exit(0);
 }
@@ -147,11 +155,16 @@ Status GroupWatchdog::EnsureRunning() {
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return WatchdogError();
   const net::UniqueFd read_end(ends[0]);
   net::UniqueFd write_end(ends[1]);
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return WatchdogError();
+  const net::UniqueFd readiness(ends[0]);
+  net::UniqueFd inherited(ends[1]);
   watchdog_ = ::fork();
   if (watchdog_ < 0) return WatchdogError();
   if (watchdog_ == 0) RunWatchdog(read_end.get(), sessions_, command_line, descriptors_max);
-  // Here, not in the child: it must have left this process's group before a command starts.
-  ::setpgid(watchdog_, watchdog_);
+  // The watchdog must have left our session before a command starts. It closes the descriptors that
+  // it has inherited right after that.
+  inherited.Reset();
+  AwaitEndOfPipe(readiness.get());
   lifeline_ = std::move(write_end);
   return absl::OkStatus();
 }

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -23,6 +23,7 @@
 #include "env/sleep.h"
 #include "env/thread_pool.h"
 #include "env/warnings.h"
+#include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -67,15 +68,21 @@ bool HasExited(const env::ChildProcess& child) {
   return info.si_pid != 0;
 }
 
-/// Waits for the child to exit, and returns whether we interrupted it. On a stop or a lost lease,
-/// the session gets SIGTERM once, and the child's group gets SIGKILL at the earliest deadline.
-bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun& run) {
+/// Waits for the child to exit. On a stop or a lost lease, the session gets SIGTERM once, and the
+/// child's group gets SIGKILL at the earliest deadline. Returns that deadline, if there is one.
+std::optional<env::MonotonicTime> Supervise(const env::ChildProcess& child, Duration grace,
+                                            const ProgramRun& run) {
   env::ThreadPool timer({.name = "kill-timer"});
-  std::atomic<bool> is_interrupted = false;
+  env::Mutex mutex;
+  std::optional<env::MonotonicTime> deadline;
   const auto kill_group = [&child] { child.SignalGroup(SIGKILL); };
   const auto terminate = [&](Duration delay) {
+    // The lock comes first, so that no signal is sent after the deadline has been returned.
+    const env::MutexLock lock(mutex);
     if (HasExited(child)) return;
-    const bool is_first = !is_interrupted.exchange(true);
+    const bool is_first = !deadline;
+    deadline = std::min(deadline.value_or(env::MonotonicTime::max()),
+                        env::After(env::SteadyClock().Now(), delay));
     if (is_first) child.SignalGroup(SIGTERM);
     try {
       // One thread interrupts all runs whose leases expire together, so a search here would delay
@@ -89,16 +96,25 @@ bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun&
   const std::stop_callback on_stop(run.stop, [&] { terminate(grace); });
   const std::stop_callback on_loss(run.lost, [&] { terminate(std::min(grace, kLostGrace)); });
   child.WaitForExit();
-  return is_interrupted;
+  const env::MutexLock lock(mutex);
+  return deadline;
+}
+
+/// Gives processes that have got SIGTERM time to clean up. A lost lease shortens that time.
+void AwaitCleanup(BackgroundWork& work, Duration grace, const ProgramRun& run) {
+  const Duration last_moment = std::min(grace, kLostGrace);
+  if (!work.Await(grace - last_moment, [&run] { return run.lost.stop_requested(); })) {
+    static_cast<void>(work.Await(last_moment, [] { return false; }));
+  }
 }
 
 /// Waits for the background work of a program that has succeeded. Returns false if we interrupted
 /// it, which we do with the same signals and deadlines as for the program itself.
 bool FinishBackgroundWork(BackgroundWork& work, Duration grace, const ProgramRun& run,
                           env::MonotonicTime began) {
-  const auto is_lost = [&run] { return run.lost.stop_requested(); };
   const auto must_end = [&] {
-    return run.stop.stop_requested() || is_lost() || ProcessStop().HasReached(began);
+    return run.stop.stop_requested() || run.lost.stop_requested() ||
+           ProcessStop().HasReached(began);
   };
   if (work.Await(kBackgroundNoticeAfter, must_end)) return true;
   if (!must_end()) {
@@ -110,10 +126,7 @@ bool FinishBackgroundWork(BackgroundWork& work, Duration grace, const ProgramRun
   }
   if (work.Await(absl::InfiniteDuration(), must_end)) return true;
   work.Signal(SIGTERM);
-  const Duration last_moment = std::min(grace, kLostGrace);
-  if (!work.Await(grace - last_moment, is_lost)) {
-    static_cast<void>(work.Await(last_moment, [] { return false; }));
-  }
+  AwaitCleanup(work, grace, run);
   return false;
 }
 
@@ -162,10 +175,13 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
                             std::generic_category().message(child.exec_error()));
   }
 
-  const bool was_interrupted = Supervise(child, program.grace, run);
+  const std::optional<env::MonotonicTime> kill_time = Supervise(child, program.grace, run);
+  const bool was_interrupted = kill_time.has_value();
   const pid_t session = child.pid();
   const env::ExitStatus status = child.Reap();
   BackgroundWork work(session);
+  // A shell dies of SIGTERM at once, while the step that it has started may still be cleaning up.
+  if (kill_time) AwaitCleanup(work, absl::FromChrono(*kill_time - env::SteadyClock().Now()), run);
   const bool is_work_cut =
       !was_interrupted && !AwaitBackgroundWork(work, status.ok(), program, run, began);
   work.Kill();  // what the program has left behind must not overlap with the next run
