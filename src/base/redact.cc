@@ -29,10 +29,11 @@ std::size_t LongestMatch(const std::vector<std::string_view>& secrets, std::stri
 
 bool IsCredentialHeader(std::string_view name) {
   // src/console/web/secrets.js has the same words.
-  constexpr std::array kWords{"auth",   "cookie", "token",   "secret", "password", "credential",
+  constexpr std::array kWords{"auth",   "cookie", "token",   "secret", "passw", "credential",
                               "apikey", "jwt",    "session", "-key",   "_key"};
   const std::string lower = absl::AsciiStrToLower(std::string(name));
   if (lower.starts_with("sluice-") || lower.ends_with("idempotency-key")) return false;
+  if (lower.ends_with("key") || lower == "signature") return true;
   return std::ranges::any_of(
       kWords, [&](const char* word) { return lower.find(word) != std::string::npos; });
 }

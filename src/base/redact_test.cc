@@ -13,8 +13,8 @@ TEST(Redact, HidesEachEchoOfACredentialEvenIfItIsTruncated) {
 }
 
 TEST(Redact, KnowsCredentialsByTheirNames) {
-  for (const char* name :
-       {"Authorization", "cookie", "X-API-Key", "X-Gitlab-Token", "X-JWT", "X-Session-Id"})
+  for (const char* name : {"Authorization", "cookie", "X-API-Key", "X-Gitlab-Token", "X-JWT",
+                           "X-Session-Id", "Key", "X-AccessKey", "X-Passwd", "Signature"})
     EXPECT_TRUE(IsCredentialHeader(name)) << name;
   for (const char* name : {"Content-Type", "Sluice-Key", "Idempotency-Key"})
     EXPECT_FALSE(IsCredentialHeader(name)) << name;

@@ -120,8 +120,7 @@ class CredentialMask {
   }
   static bool IsCredentialParameter(std::string name) {
     absl::AsciiStrToLower(&name);
-    return IsCredentialHeader(name) || name == "key" || name == "sig" || name == "signature" ||
-           name == "code";
+    return IsCredentialHeader(name) || name == "sig" || name == "code";
   }
 
   std::string credentials_;

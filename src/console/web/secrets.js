@@ -7,14 +7,14 @@ import {button} from './widgets.js';
 
 const MASK = '********';
 /** src/base/redact.cc has the same words. */
-const CREDENTIAL = /auth|cookie|token|secret|password|credential|apikey|jwt|session|[-_]key/i;
+const CREDENTIAL = /auth|cookie|token|secret|passw|credential|apikey|jwt|session|[-_]key|key$|^signature$/i;
 const HARMLESS = /^sluice-|^x-goog-pubsub-ordering-key$|idempotency-key$/i;
 
 let areShown = false;
 addEventListener('hashchange', () => (areShown = false));
 
 /** @param {string} name of a header or a query parameter */
-export const isCredential = (name) => (CREDENTIAL.test(name) && !HARMLESS.test(name)) || /^(key|sig|signature|code)$/i.test(name);
+export const isCredential = (name) => (CREDENTIAL.test(name) && !HARMLESS.test(name)) || /^(sig|code)$/i.test(name);
 /** @param {string} text */
 const looksRandom = (text) => text.length >= 20 && (/\d/.test(text) || (/[A-Z]/.test(text) && /[a-z]/.test(text)));
 
