@@ -12,13 +12,15 @@ from broker_servers import PROGRAMS, Broker, Sluice, data_folder
 
 DRIVER = PROGRAMS / "broker-driver"
 OURS = "sluice"
+BASELINE = "baseline"
 
 Result = dict[str, float]  # the output of the driver
 Round = dict[str, dict[str, Result]]  # by server and load
 
 # Key of a result: heading and decimal places.
-COLUMNS = {"count": ("count", 0), "rate": ("per second", 0), "cpu_us": ("server CPU us", 1), "p50_ms": ("p50 ms", 2),
-           "p99_ms": ("p99 ms", 2), "resident_mb": ("resident MB", 0), "disk_read_mb": ("disk read MB", 0)}
+COLUMNS = {"count": ("count", 0), "rate": ("per second", 0), "cpu_us": ("server CPU us", 1),
+           "driver_cpu_us": ("client CPU us", 1), "p50_ms": ("p50 ms", 2), "p99_ms": ("p99 ms", 2),
+           "resident_mb": ("resident MB", 0), "disk_read_mb": ("disk read MB", 0)}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,7 +42,7 @@ def choose(b: Any, peers: Sequence[Broker], protocol: str = "sluice", arguments:
         return []
     brokers: list[Broker] = [Sluice(OURS, b.build / "sluice", protocol, arguments)]
     if b.baseline:
-        brokers.append(Sluice("baseline", b.baseline.resolve(), protocol, arguments))
+        brokers.append(Sluice(BASELINE, b.baseline.resolve(), protocol, arguments))
     brokers += [peer for peer in peers
                 if (b.peers is None or peer.name in b.peers) and b.has_peer(peer.name, peer.is_installed())]
     for broker in brokers:
@@ -102,3 +104,5 @@ def print_table(rounds: Sequence[Round], brokers: Sequence[Broker], load: Load,
         row = "".join(f"{median(rounds, broker.name, load.name, key):15.{places}f}" for key, (_, places) in shown.items())
         duplicates = sum(each[broker.name][load.name]["duplicates"] for each in rounds)
         print(f"    {label(broker):12}{row}" + (f"  ({duplicates} duplicates)" if duplicates else ""), flush=True)
+    if BASELINE in rounds[0]:
+        print(f"    rate / baseline: {ratio(rounds, BASELINE, load.name, 'rate'):.2f}", flush=True)

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The benchmark of bench/run for `sluice consume`, `sluice work run`, and `sluice sink` with a file and with a subscription.
+"""The benchmarks of bench/run for `sluice consume`, `sluice work run`, and `sluice sink` with a file and with a subscription.
 
 With `--baseline BINARY`, both builds run each command in alternating order, each against a new server of this build.
 """
 
+import contextlib
 import os
 import pathlib
 import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import sinks
@@ -27,6 +28,10 @@ LOADS = {
     "sink from Pub/Sub": (100_000, ["sink", "--from", "pubsub:jobs", "--until-empty", *TO_QUEUE]),
     "work run": (4_000, ["work", "run", "--concurrency", "8", "--until-empty", "--", "true"]),
 }
+# A worker that searched all processes after each command would be several times slower on a crowded machine.
+OTHER_PROCESSES = 2_000
+CROWDED_LOADS = {name: (10_000, LOADS[name][1]) for name in ("consume", "work run")}
+CROWDED_AT_LEAST = 0.83  # the commands may take 20% longer
 
 
 def rate(b: Any, binary: pathlib.Path, count: int, words: list[str]) -> float:
@@ -59,12 +64,11 @@ def work_rate(b: Any, binary: pathlib.Path, count: int, words: list[str]) -> flo
         return count / (time.monotonic() - begin)
 
 
-def compare(b: Any, judge: Callable[..., None]) -> None:
-    print("client-versions: the commands consume and sink with records of 1 KiB, and work run, beside another build")
+def compare(b: Any, judge: Callable[..., None], loads: Mapping[str, tuple[int, list[str]]], at_least: float) -> None:
     builds = [("this", b.build / "sluice")]
     if b.has_peer("another build", b.baseline):
         builds.append(("baseline", b.baseline))
-    for name, (count, words) in LOADS.items():
+    for name, (count, words) in loads.items():
         measure = work_rate if words[0] == "work" else rate
         ratios = []
         for _ in range(b.pairs):
@@ -74,4 +78,20 @@ def compare(b: Any, judge: Callable[..., None]) -> None:
             if "baseline" in rates:
                 ratios.append(rates["this"] / rates["baseline"])
         if ratios:
-            judge(f"{name}: rate / baseline", statistics.median(ratios), AT_LEAST, at_most=False)
+            judge(f"{name}: rate / baseline", statistics.median(ratios), at_least, at_most=False)
+
+
+def parts(judge: Callable[..., None]) -> dict[str, Callable[[Any], None]]:
+    def versions(b: Any) -> None:
+        print("client-versions: the commands consume and sink with records of 1 KiB, and work run, beside another build")
+        compare(b, judge, LOADS, AT_LEAST)
+
+    def crowded(b: Any) -> None:
+        print(f"client-crowded: short commands on a machine with {OTHER_PROCESSES} idle processes, beside another build")
+        with contextlib.ExitStack() as others:
+            for _ in range(OTHER_PROCESSES):
+                process = others.enter_context(subprocess.Popen(["sleep", "1h"]))
+                others.callback(process.kill)
+            compare(b, judge, CROWDED_LOADS, CROWDED_AT_LEAST)
+
+    return {"client-versions": versions, "client-crowded": crowded}
