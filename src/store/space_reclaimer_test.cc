@@ -164,6 +164,18 @@ TEST_F(SpaceReclaimerTest, SpaceIsFreedWhileCompactionsHaveNoSpace) {
   EXPECT_EQ(Tasks(), kTablesPerCompaction * kTableTasks);
 }
 
+TEST_F(SpaceReclaimerTest, AFlushSucceedsAfterRepeatedRewritesHaveFoundNoSpace) {
+  constexpr int kCallsOfTwoRewrites = 6;  // two each, and those of RocksDB's own recovery
+  Create(1, 1);
+  files_->free_bytes = RocksDbOptions{}.free_bytes_min / 8;
+  Erase(1, 0, kTableTasks - (kTableTasks / 8));
+  Flush();
+  ASSERT_TRUE(Eventually([this] { return files_->free_space_calls > kCallsOfTwoRewrites; }));
+  ASSERT_TRUE(store_->Apply(PutOne("k", "v")).ok());
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  EXPECT_EQ(store_->GetFlushed("k").value(), "v");
+}
+
 TEST_F(SpaceReclaimerTest, SpaceIsFreedAfterARestart) {
   Reopen({.flush_on_close = true});
   Create(1, 2);
