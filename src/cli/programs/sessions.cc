@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -45,7 +46,8 @@ net::UniqueFd OpenIdProbe() {
   net::UniqueFd probe(::eventfd(0, EFD_CLOEXEC));
   try {
     std::jthread([&probe] {
-      if (IsRefusedAsOwner(probe.get(), ::gettid())) probe = net::UniqueFd();
+      if (IsRefusedAsOwner(probe.get(), static_cast<pid_t>(::syscall(SYS_gettid))))
+        probe = net::UniqueFd();
     }).join();
   } catch (const std::system_error&) {
     return {};  // out of threads
@@ -60,7 +62,8 @@ void ForEachSessionMember(absl::FunctionRef<bool(pid_t session)> selects,
   // opendir would allocate memory.
   const net::UniqueFd folder(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   std::array<char, 8192> entries{};
-  for (ssize_t size = 0; (size = ::getdents64(folder.get(), entries.data(), entries.size())) > 0;) {
+  for (ssize_t size = 0;
+       (size = ::syscall(SYS_getdents64, folder.get(), entries.data(), entries.size())) > 0;) {
     decltype(dirent64::d_reclen) length = 0;
     for (const char* entry = entries.data(); entry < entries.data() + size; entry += length) {
       std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof length);
