@@ -15,6 +15,7 @@
 #include "config/header_options.h"
 #include "config/queue_settings.h"
 #include "config/target_changes.h"
+#include "core/tasks/commands/queue_config.h"
 #include "core/tasks/commands/target_config.h"
 #include "core/tasks/flows/queue_options.h"
 
@@ -261,6 +262,21 @@ std::vector<std::string> PendingChanges(const QueueDeclaration& declared,
   if (declared.state && *declared.state != present.state)
     work.change.details.push_back(DescribeStateChange(present.state, *declared.state));
   return std::move(work.change.details);
+}
+
+Status CheckDeclaredUpdate(const QueueDeclaration& declared, const core::Queue& present,
+                           const core::TaskLimits& limits) {
+  if (declared.is_implied || declared.origin.only_creates) return {};
+  Work work{&declared, {}};
+  const std::optional<engine::UpdateQueue> update = Difference(present, &work);
+  if (!update) return {};
+  SLUICE_ASSIGN_OR_RETURN(const core::QueueConfig merged,
+                          core::MergeQueueConfig(declared.name, present.config, update->patch,
+                                                 limits, /*is_new=*/false));
+  const std::vector<core::Header>& headers = merged.targets.http().headers;
+  if (limits.compatibility.is_strict() || headers == present.config.targets.http().headers)
+    return {};
+  return core::ParseQueueOptions(headers).status();
 }
 
 void KeepPauses(const Config& previous, Config* config) {

@@ -38,6 +38,11 @@ ApplyReport ApplyQueues(const Config& config, engine::Engine& engine);
 [[nodiscard]] std::vector<std::string> PendingChanges(const QueueDeclaration& declared,
                                                       const core::Queue& present);
 
+/// Returns an error if the declaration conflicts with settings of `present` that it does not name,
+/// such as its order, so that the engine would refuse the update.
+Status CheckDeclaredUpdate(const QueueDeclaration& declared, const core::Queue& present,
+                           const core::TaskLimits& limits);
+
 /// Prepares a reload: removes the state RUNNING from the queues that `previous` declared with it,
 /// too. An operator who has paused such a queue does not expect a reload to resume it. The same
 /// applies to the state ENABLED of jobs.

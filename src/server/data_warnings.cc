@@ -11,10 +11,12 @@
 
 #include "config/job_declarations.h"
 #include "config/messaging_declarations.h"
+#include "config/queue_apply.h"
 #include "core/messages/resources.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/job_records.h"
 #include "engine/records/message_records.h"
+#include "engine/records/task_records.h"
 #include "engine/recovery/backup.h"
 #include "server/declarations.h"
 #include "server/declared_jobs.h"
@@ -23,6 +25,7 @@
 namespace sluice::server {
 namespace {
 
+using StoredQueues = std::map<QueueName, core::Queue>;
 using StoredTopics = std::map<TopicName, core::Topic>;
 using StoredSubscriptions = std::map<SubscriptionName, core::Subscription>;
 
@@ -64,7 +67,7 @@ void WarnOfUndeclaredJobs(const Settings& settings, env::FileSystem& files,
   LogJobWarnings(warnings, log);
 }
 
-/// Reads all topics or all subscriptions, by their names.
+/// Reads all queues, topics or subscriptions, by their names.
 template <typename Map>
 StatusOr<Map> ReadStoredResources(const store::Store& store, store::Family family,
                                   StatusOr<typename Map::mapped_type> (*decode)(std::string_view)) {
@@ -76,6 +79,29 @@ StatusOr<Map> ReadStoredResources(const store::Store& store, store::Family famil
   };
   SLUICE_RETURN_IF_ERROR(engine::ScanFamily(store, family, read));
   return all;
+}
+
+/// A conflict stops the server's start. It is still only a warning here, because a running server
+/// may have changed the queue since it last wrote its store.
+void WarnOfQueueConflicts(const Settings& settings, const store::Store& store,
+                          telemetry::Logger& log) {
+  const auto queues =
+      ReadStoredResources<StoredQueues>(store, store::Family::kQueue, engine::DecodeQueue);
+  if (!queues.ok()) return;  // a running server may have replaced a file
+  core::TaskLimits limits = settings.options.limits;
+  limits.compatibility = Compatibility(settings.options.strict, nullptr);
+  for (const config::QueueDeclaration& each : settings.config.queues) {
+    const auto stored = queues->find(each.name);
+    if (stored == queues->end()) continue;
+    const Status status = config::CheckDeclaredUpdate(each, stored->second, limits);
+    if (status.ok()) continue;
+    log.Warn("queue_conflict",
+             {{"queue", each.name.ToString()},
+              {"reason", Message(status)},
+              {"advice",
+               "the server will not start, because the queue's entry conflicts with a stored "
+               "setting; add that setting to the entry, with a value that fits"}});
+  }
 }
 
 /// Until 0.9.0, every subscription got this expiration by default, which we cannot tell from a
@@ -143,6 +169,7 @@ void WarnOfStoredResources(const Settings& settings, env::FileSystem& files,
                           .is_read_only = true});
   if (!store.ok()) return;  // there may be none yet
   WarnOfUndeclaredJobs(settings, files, **store, log);
+  WarnOfQueueConflicts(settings, **store, log);
 
   auto topics =
       ReadStoredResources<StoredTopics>(**store, store::Family::kTopic, engine::DecodeTopic);

@@ -13,8 +13,9 @@
 
 namespace sluice::server {
 
-/// Warns of jobs that have left the configuration file, of subscriptions that have the default
-/// expiration of strict mode, and of dead letter topics that keep nothing.
+/// Warns of jobs that have left the configuration file, of queues whose entries conflict with their
+/// stored settings, of subscriptions that have the default expiration of strict mode, and of dead
+/// letter topics that keep nothing.
 void WarnOfStoredResources(const Settings& settings, env::FileSystem& files,
                            telemetry::Logger& log);
 

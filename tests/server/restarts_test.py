@@ -198,9 +198,9 @@ class Checks(CommandTest):
         self.assertRegex(self.check("data_dir: volume"), "WARN.*SLUICE_DATA_DIR overrides it")
 
     def warned(self, event, config, *flags):
-        """The subscriptions that the check of the stopped server's data names in `event`."""
+        """The queues or subscriptions that the check of the stopped server's data names in `event`."""
         output = self.check(json.dumps(config), "--data-dir", "data", *flags)
-        return re.findall(rf"WARN {event} subscription=\S*/(\w+)", output)
+        return re.findall(rf"WARN {event} (?:queue|subscription)=\S*/(\w+)", output)
 
     def test_it_names_the_undeclared_subscriptions_that_expire_after_31_days(self):
         self.serve("--topics", "orders")
@@ -229,6 +229,22 @@ class Checks(CommandTest):
             self.assertEqual(self.warned(event, cure), ["to_renewed"], cure)
         self.assertEqual(self.warned(event, {}, "--topics", "orders:to_bare"), ["to_bare", "to_renewed"])
         self.assertEqual(self.warned(event, {"pubsub": {"topic_retention_default": "1h"}}), [])
+
+    def test_it_names_the_queues_whose_entries_a_start_refuses(self):
+        self.serve()
+        self.sluice("queues", "create", "mail", "--ordered", "--max-backoff", "10s")
+        self.server.stop()
+        for entry, is_refused in (({}, False),
+                                  ({"retry_config": {"min_backoff": "20s"}}, True),
+                                  ({"retry_config": {"min_backoff": "10s"}}, False),
+                                  ({"flow_control": {"concurrency": 4}}, True),
+                                  ({"flow_control": {"concurrency": 4, "ordered": False}}, False)):
+            with self.subTest(entry):
+                config = {"queues": [{"name": "mail", **entry}]}
+                self.assertEqual(self.warned("queue_conflict", config), ["mail"] * is_refused)
+                if is_refused:
+                    self.sluice("serve", "--config", "sluice.yaml", "--data-dir", "data", "--listen", "127.0.0.1:0", code=1)
+        self.serve("--config", str(self.folder / "sluice.yaml"))
 
     def test_it_mentions_the_default_interval_of_backups_to_a_bucket(self):
         bucket = "backup: {to: 'gs://backups/sluice'}"  # a check opens no connection
