@@ -205,7 +205,8 @@ Response GetHealth(Context& api, const Request& /*request*/) {
   if (!api.is_space_low) return OkResponse(responses::ServerStatus{"ready"});
   return ErrorResponse(
       Unavailable("the disk of the data directory is nearly full: new work is refused until "
-                  "space is free; acknowledgements, deletes and deliveries continue"));
+                  "space is free; acknowledgements and deletes continue, but deliveries may slow "
+                  "down or stop"));
 }
 
 Response GetReadiness(Context& api, const Request& /*request*/) {
