@@ -16,6 +16,7 @@
 #include "config/queue_settings.h"
 #include "config/target_changes.h"
 #include "core/tasks/commands/queue_config.h"
+#include "core/tasks/commands/signing.h"
 #include "core/tasks/commands/target_config.h"
 #include "core/tasks/flows/queue_options.h"
 
@@ -270,10 +271,12 @@ Status CheckDeclaredUpdate(const QueueDeclaration& declared, const core::Queue& 
   Work work{&declared, {}};
   const std::optional<engine::UpdateQueue> update = Difference(present, &work);
   if (!update) return {};
-  SLUICE_ASSIGN_OR_RETURN(const core::QueueConfig merged,
-                          core::MergeQueueConfig(declared.name, present.config, update->patch,
-                                                 limits, /*is_new=*/false));
-  const std::vector<core::Header>& headers = merged.targets.http().headers;
+  core::Queue changed = present;
+  SLUICE_ASSIGN_OR_RETURN(
+      changed.config, core::MergeQueueConfig(declared.name, present.config, update->patch, limits,
+                                             /*is_new=*/false));
+  SLUICE_RETURN_IF_ERROR(core::CheckQueueSigning(limits, changed, present.config.targets));
+  const std::vector<core::Header>& headers = changed.config.targets.http().headers;
   if (limits.compatibility.is_strict() || headers == present.config.targets.http().headers)
     return {};
   return core::ParseQueueOptions(headers).status();

@@ -39,7 +39,8 @@ ApplyReport ApplyQueues(const Config& config, engine::Engine& engine);
                                                       const core::Queue& present);
 
 /// Returns an error if the declaration conflicts with settings of `present` that it does not name,
-/// such as its order, so that the engine would refuse the update.
+/// such as its order, so that the engine would refuse the update. The engine can also refuse it
+/// because of the settings of the queue's keys, which this does not look at.
 Status CheckDeclaredUpdate(const QueueDeclaration& declared, const core::Queue& present,
                            const core::TaskLimits& limits);
 

@@ -81,14 +81,15 @@ StatusOr<Map> ReadStoredResources(const store::Store& store, store::Family famil
   return all;
 }
 
-/// A conflict stops the server's start. It is still only a warning here, because a running server
-/// may have changed the queue since it last wrote its store.
-void WarnOfQueueConflicts(const Settings& settings, const store::Store& store,
-                          telemetry::Logger& log) {
+/// A conflict stops a single server's start. It is still only a warning here, because a running
+/// server may have changed the queue since it last wrote its store.
+void WarnOfQueueConflicts(const Settings& settings, const SigningFile& signing,
+                          const store::Store& store, telemetry::Logger& log) {
   const auto queues =
       ReadStoredResources<StoredQueues>(store, store::Family::kQueue, engine::DecodeQueue);
   if (!queues.ok()) return;  // a running server may have replaced a file
   core::TaskLimits limits = settings.options.limits;
+  limits.signing_secrets = signing.secrets();
   limits.compatibility = Compatibility(settings.options.strict, nullptr);
   for (const config::QueueDeclaration& each : settings.config.queues) {
     const auto stored = queues->find(each.name);
@@ -99,8 +100,9 @@ void WarnOfQueueConflicts(const Settings& settings, const store::Store& store,
              {{"queue", each.name.ToString()},
               {"reason", Message(status)},
               {"advice",
-               "the server will not start, because the queue's entry conflicts with a stored "
-               "setting; add that setting to the entry, with a value that fits"}});
+               "the queue's entry conflicts with a stored setting, so a single server would not "
+               "start, and a cluster would not apply the entry; add that setting to the entry, "
+               "with a value that fits"}});
   }
 }
 
@@ -160,8 +162,8 @@ void WarnOfUnkeptDeadLetters(const StoredTopics& topics, const StoredSubscriptio
 
 }  // namespace
 
-void WarnOfStoredResources(const Settings& settings, env::FileSystem& files,
-                           telemetry::Logger& log) {
+void WarnOfStoredResources(const Settings& settings, const SigningFile& signing,
+                           env::FileSystem& files, telemetry::Logger& log) {
   const config::ServerOptions& options = settings.options;
   const auto store =
       store::OpenRocksDb({.path = env::JoinPath(options.data_dir, engine::kStoreDirName),
@@ -169,7 +171,7 @@ void WarnOfStoredResources(const Settings& settings, env::FileSystem& files,
                           .is_read_only = true});
   if (!store.ok()) return;  // there may be none yet
   WarnOfUndeclaredJobs(settings, files, **store, log);
-  WarnOfQueueConflicts(settings, **store, log);
+  WarnOfQueueConflicts(settings, signing, **store, log);
 
   auto topics =
       ReadStoredResources<StoredTopics>(**store, store::Family::kTopic, engine::DecodeTopic);

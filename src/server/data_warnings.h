@@ -9,6 +9,7 @@
 
 #include "env/file_system.h"
 #include "server/settings.h"
+#include "server/signing_file.h"
 #include "telemetry/logging.h"
 
 namespace sluice::server {
@@ -16,7 +17,7 @@ namespace sluice::server {
 /// Warns of jobs that have left the configuration file, of queues whose entries conflict with their
 /// stored settings, of subscriptions that have the default expiration of strict mode, and of dead
 /// letter topics that keep nothing.
-void WarnOfStoredResources(const Settings& settings, env::FileSystem& files,
-                           telemetry::Logger& log);
+void WarnOfStoredResources(const Settings& settings, const SigningFile& signing,
+                           env::FileSystem& files, telemetry::Logger& log);
 
 }  // namespace sluice::server

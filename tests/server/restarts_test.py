@@ -246,6 +246,16 @@ class Checks(CommandTest):
                     self.sluice("serve", "--config", "sluice.yaml", "--data-dir", "data", "--listen", "127.0.0.1:0", code=1)
         self.serve("--config", str(self.folder / "sluice.yaml"))
 
+    def test_it_names_a_queue_whose_entry_keeps_a_signing_secret_that_is_gone(self):
+        secrets = "--dispatch-signing-secrets", self.write("secrets", "ours projects/*/locations/*/queues/* whsec_" + "A" * 32 + "\n")
+        self.serve(*secrets)
+        self.sluice("queues", "create", "mail", "--sign", "ours")
+        self.server.stop()
+        config = {"queues": [{"name": "mail", "history": "basic"}]}
+        self.assertEqual(self.warned("queue_conflict", config, *secrets), [])
+        self.assertEqual(self.warned("queue_conflict", config), ["mail"])
+        self.assertEqual(self.warned("queue_conflict", {"queues": [{"name": "mail", "sign": ""}]}), [])
+
     def test_it_mentions_the_default_interval_of_backups_to_a_bucket(self):
         bucket = "backup: {to: 'gs://backups/sluice'}"  # a check opens no connection
         self.assertIn("WARN backup_interval_default interval=1m", self.check(bucket))

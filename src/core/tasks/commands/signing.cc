@@ -30,9 +30,9 @@ Status CheckWebhookIdIn(const std::vector<Header>& headers) {
 
 }  // namespace
 
-Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value) {
+Status CheckSignValue(const TaskLimits& limits, const QueueName& queue, std::string_view value) {
   SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(value));
-  return CheckSecrets(state.limits, queue.ToString(), references);
+  return CheckSecrets(limits, queue.ToString(), references);
 }
 
 Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
@@ -40,13 +40,14 @@ Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::str
   const Header* const own = FindHeader(request.headers, kSignHeader);
   const Header* const of_queue = FindHeader(queue.queue.config.targets.http().headers, kSignHeader);
   if (own == nullptr && of_queue == nullptr) return {};
-  Status status = own == nullptr ? Status() : CheckSignValue(state, queue.queue.name, own->value);
+  Status status =
+      own == nullptr ? Status() : CheckSignValue(state.limits, queue.queue.name, own->value);
   if (absl::IsFailedPrecondition(status)) {
     const Flow* const flow = queue.flows.FindByKey(key);
     if (of_queue != nullptr && !request.app_engine) {
-      status = CheckSignValue(state, queue.queue.name, of_queue->value);
+      status = CheckSignValue(state.limits, queue.queue.name, of_queue->value);
     } else if (flow != nullptr && !flow->settings().sign.empty()) {
-      status = CheckSignValue(state, queue.queue.name, flow->settings().sign);
+      status = CheckSignValue(state.limits, queue.queue.name, flow->settings().sign);
     }
   }
   SLUICE_RETURN_IF_ERROR(status);
@@ -61,13 +62,12 @@ Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const Htt
   return CheckWebhookIdIn(request.headers);
 }
 
-Status CheckQueueSigning(const MachineState& state, const Queue& queue,
-                         const QueueTargets& before) {
+Status CheckQueueSigning(const TaskLimits& limits, const Queue& queue, const QueueTargets& before) {
   const std::vector<Header>& overrides = queue.config.targets.http().headers;
   const Header* const header = FindHeader(overrides, kSignHeader);
   if (header == nullptr || overrides == before.http().headers) return {};
-  SLUICE_RETURN_IF_ERROR(
-      WithField(CheckSignValue(state, queue.name, header->value), FieldOfQueueOption(kSignHeader)));
+  SLUICE_RETURN_IF_ERROR(WithField(CheckSignValue(limits, queue.name, header->value),
+                                   FieldOfQueueOption(kSignHeader)));
   return CheckWebhookIdIn(overrides);
 }
 

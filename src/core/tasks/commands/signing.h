@@ -10,7 +10,7 @@
 
 namespace sluice::core {
 
-Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value);
+Status CheckSignValue(const TaskLimits& limits, const QueueName& queue, std::string_view value);
 
 /// Checks the signing headers of a new task. If the task's key or queue overrides the task's
 /// secret, the task's own secret need not exist. This lets an operator remove a leaked secret even
@@ -23,6 +23,6 @@ Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const Htt
 
 /// Checks the signing headers among a queue's header overrides, but only if the overrides have
 /// changed. `before` holds the overrides from before the update.
-Status CheckQueueSigning(const MachineState& state, const Queue& queue, const QueueTargets& before);
+Status CheckQueueSigning(const TaskLimits& limits, const Queue& queue, const QueueTargets& before);
 
 }  // namespace sluice::core

@@ -57,7 +57,7 @@ Status CheckKeyIsExplicit(MachineState& state, const QueueRuntime& queue, const 
 Status CheckKeyPatch(MachineState& state, const QueueRuntime& queue, const Flow* flow,
                      const KeyPatch& patch) {
   if (!patch.sign.value_or("").empty()) {
-    if (Status status = CheckSignValue(state, queue.queue.name, *patch.sign); !status.ok())
+    if (Status status = CheckSignValue(state.limits, queue.queue.name, *patch.sign); !status.ok())
       return WithField(Status(status.code(), fmt::format("sign: {}", Message(status))), "sign");
   }
   if (queue.options.is_ordered && patch.concurrency > 1)
