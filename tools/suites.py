@@ -35,7 +35,7 @@ ALLOWED_SKIPS = {
     "conformance_google_sink", "consumer_conformance_emulator", "consumer_conformance_google",
 }
 # The reasons for which `tools/run-suites --no-skips` lets a single Python case be skipped.
-ALLOWED_REASONS = "gcloud has no emulator|SLUICE_GOOGLE_[A-Z]+ is not set|it takes a minute"
+ALLOWED_REASONS = "gcloud has no emulator|SLUICE_GOOGLE_[A-Z]+ is not set|only in the soak"
 
 RUN_BY_OTHER_TESTS = {"tests/packaging/image_test.py"}
 

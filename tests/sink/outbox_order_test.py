@@ -16,16 +16,14 @@ import re
 import signal
 import subprocess
 import time
-import unittest
 from collections.abc import Iterator
 
 import sink
 from calls import run_program, send_request
-from outbox_case import IMPATIENT, ROUNDS, OutboxTestCase
+from outbox_case import IMPATIENT, ROUNDS, OutboxTestCase, only_in_soak
 from pgbouncer import pgbouncer
 from server import READY_SECONDS, wait_until
 
-IS_SOAK = "SLUICE_SOAK_ROUNDS" in os.environ
 QUICK = {"postgres.poll-interval": "5ms", "sink.recovery.max-backoff": "200ms"}
 
 
@@ -147,11 +145,11 @@ class LockTest(OrderedCase):
     def test_a_standby_takes_over_from_a_frozen_sink_through_pgbouncer(self) -> None:
         self.check_takeover(self.enterContext(pgbouncer(self.database, "transaction")))
 
-    @unittest.skipUnless(IS_SOAK, "it repeats the test with PgBouncer")
+    @only_in_soak("it repeats the test with PgBouncer")
     def test_a_standby_takes_over_from_a_frozen_sink(self) -> None:
         self.check_takeover(self.database.address)
 
-    @unittest.skipUnless(IS_SOAK, "it waits for a timeout of TCP")
+    @only_in_soak("it waits for a timeout of TCP")
     def test_a_standby_takes_over_from_a_sink_that_freezes_while_it_receives_rows(self) -> None:
         self.sql("""ALTER TABLE @ ADD padding text; INSERT INTO @ (body, padding) SELECT n, repeat('x', 1000000) FROM generate_series(1, 15) n;
                     ALTER TABLE @ ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
@@ -164,7 +162,7 @@ class LockTest(OrderedCase):
         self.drain()
         self.assertEqual(self.sent(), numbers(1, 15))
 
-    @unittest.skipUnless(IS_SOAK, "it takes more than a minute")
+    @only_in_soak("it takes more than a minute")
     def test_a_row_that_stays_locked_is_named_and_fails_the_health_check(self) -> None:
         self.add_faults(when="before_commit", action="fail", code="UNAVAILABLE")
         self.insert(1, 2)
@@ -178,7 +176,7 @@ class LockTest(OrderedCase):
             self.assertEqual(self.sent(), [])
         self.await_rows(0)
 
-    @unittest.skipUnless(IS_SOAK, "it takes a dozen seconds")
+    @only_in_soak("it takes a dozen seconds")
     def test_two_sinks_get_on_if_each_call_outlasts_their_transaction(self) -> None:
         self.add_faults(when="before_commit", action="delay", duration="1.5s")
         self.insert(1, 400)
@@ -187,7 +185,7 @@ class LockTest(OrderedCase):
         self.await_rows(0)
         self.assertEqual(self.sent(), numbers(1, 400))
 
-    @unittest.skipUnless(IS_SOAK, "it takes a dozen seconds")
+    @only_in_soak("it takes a dozen seconds")
     def test_retries_run_out_although_each_needs_another_transaction(self) -> None:
         self.insert(1, 50)
         with self.without_server():

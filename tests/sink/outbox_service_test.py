@@ -13,11 +13,10 @@ import random
 import re
 import signal
 import time
-import unittest
 
 import sink
 from calls import send_request
-from outbox_case import IMPATIENT, ROUNDS, OutboxTestCase
+from outbox_case import IMPATIENT, ROUNDS, OutboxTestCase, only_in_soak
 from server import READY_SECONDS, wait_until
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"
@@ -217,7 +216,7 @@ class ServiceTest(OutboxTestCase):
         self.assertEqual(run.wait(READY_SECONDS), 1)
         self.assertEqual(self.sql("SELECT count(*) FROM @_audit"), "1")
 
-    @unittest.skipUnless("SLUICE_SOAK_ROUNDS" in os.environ, "it takes a minute")
+    @only_in_soak("it takes a minute")
     def test_with_dead_letters_held_rows_fail_the_health_check_but_not_the_run(self):
         self.sql("INSERT INTO @ (body) SELECT NULL FROM generate_series(1, 10)")
         self.start_listening(self.dead_letters)

@@ -9,15 +9,13 @@ import datetime
 import hashlib
 import itertools
 import json
-import os
 import pathlib
 import random
 import threading
-import unittest
 
 import sink
 from calls import run_program
-from outbox_case import ROUNDS, OutboxTestCase
+from outbox_case import ROUNDS, OutboxTestCase, only_in_soak
 from pgbouncer import pgbouncer
 from postgres import JOURNAL_USER, PASSWORD_USER, Postgres
 from server import READY_SECONDS, wait_until
@@ -240,7 +238,7 @@ class OutboxTest(OutboxTestCase):
             self.assertIn(cause, self.drain(code=1))
         self.assert_each_once(["once"])
 
-    @unittest.skipUnless("SLUICE_SOAK_ROUNDS" in os.environ, "it takes a minute")
+    @only_in_soak("it takes a minute")
     def test_the_startup_guard_ends_a_run_that_only_holds_rows(self):
         self.sql("INSERT INTO @ (body) VALUES (NULL)")
         self.assertEqual(self.start({"on-failure": "drop"}).wait(120), 1)

@@ -8,7 +8,8 @@ import os
 import pathlib
 import subprocess
 import tempfile
-from collections.abc import Iterator, Mapping
+import unittest
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 import sink
@@ -20,6 +21,11 @@ ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "5"))
 NUMBERS = itertools.count()
 # The sink's transactions end within five seconds. The rest is for busy machines.
 IMPATIENT = "SET lock_timeout = '15s';"
+
+
+def only_in_soak(reason: str) -> Callable[..., Any]:
+    """Skips a case outside `make soak`, with words that `tools/run-suites --no-skips` allows."""
+    return unittest.skipUnless("SLUICE_SOAK_ROUNDS" in os.environ, f"only in the soak, because {reason}")
 
 
 class OutboxTestCase(sink.SinkTestCase):  # type: ignore[misc]  # that module has no annotations
