@@ -40,6 +40,11 @@ def setUpModule():
         pytest.skip("this user cannot mount a tmpfs")
 
 
+def resize(disk, mebibytes):
+    # By default, mount repeats the old options. For an ordinary user, those have a uid that does not exist in this namespace.
+    run_program("mount", "--options-mode=ignore", "-o", f"remount,size={mebibytes}m", disk)
+
+
 def test_all_uploads_of_a_backup_give_up_if_they_hold_space_that_the_server_needs():
     disk = pathlib.Path(NAMESPACE_FOLDER, "with-backups")
     disk.mkdir()
@@ -75,11 +80,11 @@ def test_a_start_that_cannot_replay_the_log_says_how_much_space_to_add(request):
         assert http_call(server, "POST", f"/v2/{queue}/tasks", {"task": task})[0] == 200
     server.kill()
     mebibytes = (shutil.disk_usage(disk).used >> 20) + 2
-    run_program("mount", "-o", f"remount,size={mebibytes}m", disk)
+    resize(disk, mebibytes)
     refused = run_program(BINARY, "serve", "--data-dir", disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)
     missing = int(re.search(r"Add at least (\d+) MiB", refused.stderr)[1])
     assert 128 < missing < 140
-    run_program("mount", "-o", f"remount,size={mebibytes + missing}m", disk)
+    resize(disk, mebibytes + missing)
     server.start()
     assert http_call(server, "GET", f"/admin/v1/explain/{queue}")[1]["tasks"] == 10
     server.stop()
