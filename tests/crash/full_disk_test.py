@@ -79,6 +79,8 @@ def test_a_start_that_cannot_replay_the_log_says_how_much_space_to_add(request):
         task = {"httpRequest": {"url": "http://paused.test", "body": "eHh4" * 300_000}}
         assert http_call(server, "POST", f"/v2/{queue}/tasks", {"task": task})[0] == 200
     server.kill()
+    for incomplete in disk.glob("log/*.new"):  # A start would delete this segment, and then have enough space.
+        incomplete.unlink()
     mebibytes = (shutil.disk_usage(disk).used >> 20) + 2
     resize(disk, mebibytes)
     refused = run_program(BINARY, "serve", "--data-dir", disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)

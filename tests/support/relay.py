@@ -35,7 +35,9 @@ class Relay:
         self._listener.close()
         for end in self._ends:
             end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-            end.shutdown(socket.SHUT_RD)  # wakes the reading thread, which closes the socket
+        for end in self._ends:
+            with contextlib.suppress(OSError):  # Its thread may have found the other end closed, and closed this one.
+                end.shutdown(socket.SHUT_RD)  # wakes the reading thread, which closes the socket
 
     def _accept(self):
         while True:
