@@ -5,21 +5,13 @@
 // number in flight, and reuses connections and easy handles.
 //
 //   sluice_bench_curl_loop --port N [--requests N] [--in-flight N] [--body N]
-//                          [--wait poll|epoll|epoll-lazy]
-//
-// `--wait` selects how the loop waits for sockets: curl_multi_poll; curl_multi_socket_action with
-// epoll as in libcurl's examples; or the same with idle connections left registered (see
-// src/dispatch/curl_reactor.h).
 //
 // Prints one line: rate, CPU time of this process per request, latency from the start of a request
 // to its completion.
 
 #include <curl/curl.h>
 #include <fmt/format.h>
-#include <sys/epoll.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
@@ -34,7 +26,6 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr int kEventsMax = 512;
 constexpr long kTimeoutMillis = 60'000;
 
 struct Settings {
@@ -42,7 +33,6 @@ struct Settings {
   std::uint64_t requests = 200'000;
   std::uint64_t in_flight = 100;
   std::uint64_t body_bytes = 1024;
-  std::string_view wait = "poll";
 };
 
 [[noreturn]] void Die(std::string_view what) {
@@ -81,13 +71,12 @@ class Loop {
   }
 
   void Run() {
-    if (settings_.wait == "poll") {
-      RunPoll();
-    } else if (settings_.wait == "epoll" || settings_.wait == "epoll-lazy") {
-      is_lazy_ = settings_.wait == "epoll-lazy";
-      RunEpoll();
-    } else {
-      Die("--wait is poll, epoll or epoll-lazy");
+    StartAll();
+    while (!IsDone()) {
+      int running = 0;
+      curl_multi_perform(multi_, &running);
+      Collect();
+      if (!IsDone()) curl_multi_poll(multi_, nullptr, 0, 1000, nullptr);
     }
   }
 
@@ -98,9 +87,9 @@ class Loop {
       return latencies_us_[static_cast<std::size_t>(share * (count - 1))];
     };
     fmt::print(
-        "wait={} in_flight={} requests={} bad={} rate={:.0f}/s cpu={:.2f}us/request "
+        "in_flight={} requests={} bad={} rate={:.0f}/s cpu={:.2f}us/request "
         "p50={}us p99={}us p99.9={}us\n",
-        settings_.wait, settings_.in_flight, latencies_us_.size(), bad_, count / seconds,
+        settings_.in_flight, latencies_us_.size(), bad_, count / seconds,
         cpu_seconds * 1e6 / count, at(0.5), at(0.99), at(0.999));
   }
 
@@ -111,12 +100,6 @@ class Loop {
       curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
       curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, &DropBody);
       curl_easy_setopt(easy, CURLOPT_PROXY, "");
-      if (is_lazy_) {
-        curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, &OnOpen);
-        curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, this);
-        curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, &OnClose);
-        curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, this);
-      }
       Start(easy);
     }
   }
@@ -151,121 +134,6 @@ class Loop {
 
   [[nodiscard]] bool IsDone() const { return latencies_us_.size() >= settings_.requests; }
 
-  void RunPoll() {
-    StartAll();
-    while (!IsDone()) {
-      int running = 0;
-      curl_multi_perform(multi_, &running);
-      Collect();
-      if (!IsDone()) curl_multi_poll(multi_, nullptr, 0, 1000, nullptr);
-    }
-  }
-
-  // --- curl_multi_socket_action over epoll ---
-
-  struct Registered {
-    std::uint32_t events = 0;
-    bool is_wanted = false;
-    bool is_connection = false;
-  };
-
-  static int OnSocket(CURL*, curl_socket_t fd, int what, void* context, void*) {
-    static_cast<Loop*>(context)->Want(fd, what);
-    return 0;
-  }
-
-  // libcurl calls these functions to open and close sockets. Without them, a lazy registration
-  // could outlive its descriptor.
-  static curl_socket_t OnOpen(void* context, curlsocktype, curl_sockaddr* address) {
-    const int fd = ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-    if (fd >= 0) static_cast<Loop*>(context)->Slot(fd) = {.is_connection = true};
-    return fd;
-  }
-
-  static int OnClose(void* context, curl_socket_t fd) {
-    static_cast<Loop*>(context)->Slot(fd) = {};
-    return ::close(fd);
-  }
-
-  static int OnTimer(CURLM*, long millis, void* context) {
-    static_cast<Loop*>(context)->SetTimer(millis);
-    return 0;
-  }
-
-  Registered& Slot(int fd) {
-    const auto index = static_cast<std::size_t>(fd);
-    if (index >= registered_.size()) registered_.resize(index + 1);
-    return registered_[index];
-  }
-
-  void Control(int operation, int fd, std::uint32_t events) {
-    epoll_event event{};
-    event.events = events;
-    event.data.fd = fd;
-    ::epoll_ctl(epoll_, operation, fd, &event);
-  }
-
-  void Want(int fd, int what) {
-    Registered& slot = Slot(fd);
-    if (what == CURL_POLL_REMOVE) {
-      slot.is_wanted = false;
-      if (is_lazy_ && slot.is_connection && slot.events == EPOLLIN) return;
-      Control(EPOLL_CTL_DEL, fd, 0);
-      slot.events = 0;
-      return;
-    }
-    const std::uint32_t events = (what & CURL_POLL_IN ? std::uint32_t{EPOLLIN} : 0u) |
-                                 (what & CURL_POLL_OUT ? std::uint32_t{EPOLLOUT} : 0u);
-    slot.is_wanted = true;
-    if (slot.events == events) return;
-    Control(slot.events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, fd, events);
-    slot.events = events;
-  }
-
-  void SetTimer(long millis) {
-    has_timer_ = millis >= 0;
-    timer_due_ = SteadyClock::now() + std::chrono::milliseconds(std::max(millis, 0L));
-  }
-
-  [[nodiscard]] int WaitMillis() const {
-    if (!has_timer_) return 1000;
-    const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(timer_due_ - SteadyClock::now()).count();
-    return static_cast<int>(std::clamp<std::int64_t>(left, 0, 1000));
-  }
-
-  void RunEpoll() {
-    epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
-    curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &OnSocket);
-    curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
-    curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &OnTimer);
-    curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
-    StartAll();
-    epoll_event events[kEventsMax];
-    int running = 0;
-    while (!IsDone()) {
-      const int count = ::epoll_wait(epoll_, events, kEventsMax, WaitMillis());
-      for (int i = 0; i < count; ++i) {
-        const int fd = events[i].data.fd;
-        Registered& slot = Slot(fd);
-        if (!slot.is_wanted) {
-          Control(EPOLL_CTL_DEL, fd, 0);
-          slot.events = 0;
-          continue;
-        }
-        const int what =
-            (events[i].events & (EPOLLIN | EPOLLHUP | EPOLLERR) ? CURL_CSELECT_IN : 0) |
-            (events[i].events & EPOLLOUT ? CURL_CSELECT_OUT : 0);
-        curl_multi_socket_action(multi_, fd, what, &running);
-      }
-      if (has_timer_ && timer_due_ <= SteadyClock::now()) {
-        has_timer_ = false;
-        curl_multi_socket_action(multi_, CURL_SOCKET_TIMEOUT, 0, &running);
-      }
-      Collect();
-    }
-  }
-
   Settings settings_;
   std::string body_;
   std::string url_;
@@ -274,11 +142,6 @@ class Loop {
   std::uint64_t started_ = 0;
   std::uint64_t bad_ = 0;
   std::vector<std::int64_t> latencies_us_;
-  int epoll_ = -1;
-  bool is_lazy_ = false;
-  bool has_timer_ = false;
-  SteadyClock::time_point timer_due_;
-  std::vector<Registered> registered_;
 };
 
 std::uint64_t NumberOf(std::string_view text) {
@@ -298,7 +161,6 @@ int main(int argc, char** argv) {
     if (flag == "--requests") settings.requests = NumberOf(value);
     if (flag == "--in-flight") settings.in_flight = NumberOf(value);
     if (flag == "--body") settings.body_bytes = NumberOf(value);
-    if (flag == "--wait") settings.wait = value;
   }
   if (settings.port == 0 || settings.requests == 0) Die("--port and --requests are needed");
   curl_global_init(CURL_GLOBAL_DEFAULT);

@@ -14,10 +14,12 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "net/client/http_response_reader.h"
 #include "net/grpc_framing.h"
 #include "net/grpc_wire.h"
 #include "net/gzip.h"
 #include "net/server.h"
+#include "net/testing/response_summary.h"
 #include "net/testing/test_server.h"
 
 namespace sluice::fuzz {
@@ -187,6 +189,29 @@ void FuzzGzip(std::string_view input) {
     SLUICE_CHECK(result != net::GunzipResult::kDone || text.size() <= kMessageBytesMax,
                  "no message exceeds the limit");
   }
+}
+
+void FuzzHttpResponse(std::string_view input) {
+  constexpr net::HttpResponseReader::Limits kLimits = {
+      .header_bytes_max = 200, .body_bytes_max = 20, .kept_failure_bytes_max = 5};
+  net::HttpResponseReader whole(kLimits);
+  const std::size_t used = whole.Read(input);
+  SLUICE_CHECK(used == input.size() || (whole.is_done() && !whole.keeps_connection()),
+               "bytes after the response must rule out the reuse of its connection");
+  SLUICE_CHECK(whole.body().size() <= kLimits.body_bytes_max,
+               "the body must stay within its limit");
+  net::HttpResponseReader bytewise(kLimits);
+  for (const char byte : input) {
+    const int status = bytewise.status();
+    bytewise.Read({&byte, 1});
+    SLUICE_CHECK(status == 0 || bytewise.status() == status, "a final status must never change");
+  }
+  SLUICE_CHECK(net::testing::Summary(whole) == net::testing::Summary(bytewise),
+               "the result must not depend on how the bytes arrive");
+  whole.ReadEnd();
+  bytewise.ReadEnd();
+  SLUICE_CHECK(whole.is_done() && net::testing::Summary(whole) == net::testing::Summary(bytewise),
+               "the end of the connection must end the response");
 }
 
 }  // namespace sluice::fuzz

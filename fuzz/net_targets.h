@@ -12,5 +12,6 @@ void FuzzHttp2(std::string_view input);     // the same, after preface and setti
 void FuzzGrpcBody(std::string_view input);  // the first byte selects the size of the parts
 void FuzzGrpcFields(std::string_view input);
 void FuzzGzip(std::string_view input);
+void FuzzHttpResponse(std::string_view input);
 
 }  // namespace sluice::fuzz

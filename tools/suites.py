@@ -132,7 +132,7 @@ RULES = [
     Rule("erasure", f"{ADMIN} {STORAGE}"),
     Rule("time_run", f"{ADMIN} src/core src/engine packaging/python"),
     Rule("tls_clients", "src/net src/dispatch src/kafka src/postgres src/server src/cli lib/gcp"),
-    Rule("connection_reuse|deliveries|https", "src/dispatch src/config src/engine src/net"),
+    Rule("connection_reuse|deliveries|https|odd_receivers", "src/dispatch src/config src/engine src/net"),
     Rule(".*commands|dead_letters|operations|queue_faults|removals|reset|restarts|pubsub_(settings|faults|explain)",
          f"{ADMIN} {ENGINE}"),
 ]

@@ -134,8 +134,7 @@ TEST_F(HttpClientTest, TheDeadlineCoversAllHops) {
                    {.form = ScriptedResponse::Form::kHang}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
-  // libcurl counts whole milliseconds.
-  EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
+  EXPECT_GE(result.latency, kShortDeadline);
   EXPECT_LT(result.latency, kTestTimeout);
 }
 

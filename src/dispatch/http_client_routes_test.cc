@@ -100,7 +100,7 @@ TEST_F(HttpClientRoutesTest, BehindAProxyTheAddressesOfTheTargetAreChecked) {
 
 TEST_F(HttpClientRoutesTest, BehindAProxyOneDeniedAddressOfANameIsEnough) {
   UseProxy();
-  // libcurl resolves localhost to both addresses itself.
+  // The resolver gives localhost both addresses.
   options_.policy = {{}, {Pattern("127.0.0.1")}};
   EXPECT_THAT(Send({.url = UrlAt("localhost")}).message, HasSubstr("denied by the rule 127.0.0.1"));
 }

@@ -69,7 +69,7 @@ TEST_F(HttpClientTest, AnEmptyHeaderIsSentEmpty) {
   EXPECT_EQ(target_->requests().at(0).Header("Accept"), "");
 }
 
-TEST_F(HttpClientTest, LibcurlAddsNoHeaders) {
+TEST_F(HttpClientTest, TheClientAddsNoHeaders) {
   Send({.url = target_->Url("/"),
         .headers = {{"accept", "text/plain"}, {"content-type", "text/x"}},
         .body = "b"});
@@ -110,8 +110,8 @@ TEST_F(HttpClientTest, AClosedConnectionIsReplaced) {
 
 TEST_F(HttpClientTest, ProxySettingsOfTheEnvironmentAreIgnored) {
   const std::string proxy = fmt::format("http://127.0.0.1:{}", ClosedPort());
-  ::setenv("http_proxy", proxy.c_str(), 1);  // tidy: allow(banned-call) libcurl would read it
-  ::setenv("ALL_PROXY", proxy.c_str(), 1);   // tidy: allow(banned-call) libcurl would read it
+  ::setenv("http_proxy", proxy.c_str(), 1);  // tidy: allow(banned-call) the client must ignore it
+  ::setenv("ALL_PROXY", proxy.c_str(), 1);   // tidy: allow(banned-call) the client must ignore it
   const HttpResult result = Send({.url = target_->Url("/")});
   ::unsetenv("http_proxy");
   ::unsetenv("ALL_PROXY");
@@ -172,11 +172,11 @@ TEST_F(HttpClientTest, AnInterimStatusIsNotTheResult) {
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
 }
 
-TEST_F(HttpClientTest, EndlessHeadersFailAtTheLimit) {
+TEST_F(HttpClientTest, EndlessHeadersEndAtTheLimitAndTheirStatusIsTheResult) {
   target_->Script({{.form = ScriptedResponse::Form::kEndlessHead}});
   const HttpResult result = Send({.url = target_->Url("/")});
-  EXPECT_EQ(result.kind, ResultKind::kConnectionFailed);
-  EXPECT_THAT(result.message, HasSubstr("262144 bytes"));
+  EXPECT_EQ(result.kind, ResultKind::kResponse);
+  EXPECT_EQ(result.http_status, 200);
   EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
 }
 
@@ -194,7 +194,7 @@ TEST_F(HttpClientTest, AConnectionClosedWithoutAResponseFails) {
   EXPECT_EQ(target_->request_count(), 1u);
 }
 
-// The target may have processed the request. libcurl would retry it, up to five times.
+// The target may have processed the request.
 TEST_F(HttpClientTest, ARequestIsNotRetriedWhenAReusedConnectionBreaks) {
   target_->Script({{}, {.form = ScriptedResponse::Form::kClose}, {.status = 202}});
   EXPECT_EQ(Send({.url = target_->Url("/")}).http_status, 200);
@@ -237,13 +237,12 @@ TEST_F(HttpClientTest, ATargetThatHangsTimesOutAndIsCancelled) {
   target_->Script({{.form = ScriptedResponse::Form::kHang}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
-  // libcurl counts whole milliseconds.
-  EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
+  EXPECT_GE(result.latency, kShortDeadline);
   EXPECT_THAT(result.message, HasSubstr("deadline of 3 s"));
   EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
 }
 
-TEST_F(HttpClientTest, ASlowHeadTimesOut) {
+TEST_F(HttpClientTest, AStatusThatIsIncompleteAtTheDeadlineTimesOut) {
   target_->Script({{.form = ScriptedResponse::Form::kSlowHead, .pace = kShortDeadline / 10}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);

@@ -54,8 +54,8 @@ struct HttpRequestParts {
 
 struct HttpResult {
   enum class Kind : std::uint8_t {
-    kResponse,          // a status and all headers arrived
-    kTimedOut,          // the request was sent, but the status and headers did not arrive in time
+    kResponse,          // a final status arrived
+    kTimedOut,          // the request was sent, but no final status arrived in time
     kConnectionFailed,  // the connection failed or broke, or the request cannot be sent
   };
   Kind kind = Kind::kConnectionFailed;

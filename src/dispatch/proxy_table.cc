@@ -10,7 +10,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "dispatch/ip_address.h"
-#include "net/client/proxy.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -52,8 +51,7 @@ StatusOr<HttpProxy> HttpProxy::Parse(std::string_view url) {
   SLUICE_ASSIGN_OR_RETURN(const net::Proxy proxy, net::Proxy::Parse(url));
   const std::string& host = proxy.address.host;
   const bool is_address = host.find(':') != std::string::npos || IpAddress::Parse(host).has_value();
-  return HttpProxy{std::string(url), proxy.address.ToString(), proxy.address.port,
-                   is_address ? "" : host};
+  return HttpProxy{proxy, proxy.address.ToString(), is_address ? "" : host};
 }
 
 Status ProxyTable::AddException(std::string_view entry) {

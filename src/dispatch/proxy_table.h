@@ -8,7 +8,6 @@
 //
 // Threading: these are value types and pure functions, without shared state.
 
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -16,16 +15,16 @@
 #include <vector>
 
 #include "dispatch/host_pattern.h"
+#include "net/client/proxy.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
 
 struct HttpProxy {
-  /// The proxy's URL as it was configured. It may contain a password.
-  std::string url;
+  /// The proxy's host, port and credentials.
+  net::Proxy access;
   /// The proxy as `HOST:PORT`, for use in messages.
   std::string address;
-  std::uint16_t port = 0;
   /// The proxy's host name, or empty if the host is an IP address.
   std::string name = {};
 

@@ -10,7 +10,7 @@
 namespace sluice::dispatch::route_cache_test {
 namespace {
 
-TEST(RouteCache, TheHostIsTheOneThatLibcurlWouldContact) {
+TEST(RouteCache, NoSpellingOfADeniedHostIsAllowed) {
   RouteCache routes({{}, {*HostPattern::Parse("denied.example")}}, {});
   for (const char* url :
        {"http://denied.example", "HTTPS://DENIED.example.:8/", "http://%64enied.example/",
@@ -28,6 +28,23 @@ TEST(RouteCache, ThePortDefaultsToThatOfTheScheme) {
   RouteCache routes({}, {});
   EXPECT_EQ(routes.Find("https://a.example/")->destination.ToString(), "a.example:443");
   EXPECT_EQ(routes.Find("http://[::1]/")->destination.ToString(), "[::1]:80");
+}
+
+TEST(RouteCache, TheHostHeaderHasAnAddressInItsUsualForm) {
+  RouteCache routes({}, {});
+  EXPECT_EQ(routes.Find("http://0x7f.1:80/")->authority, "127.0.0.1");
+  EXPECT_EQ(routes.Find("http://[2001:db8:0:0:0:0:0:1]:81/")->authority, "[2001:db8::1]:81");
+  EXPECT_EQ(routes.Find("http://[::ffff:7f00:1]/")->authority, "[::ffff:7f00:1]");
+  EXPECT_EQ(routes.Find("https://[2001:db8::1%25lo]/")->authority, "[2001:db8::1]");
+  EXPECT_EQ(routes.Find("https://[2001:db8::1%25lo]/")->host, "2001:db8::1%lo");
+  EXPECT_EQ(routes.Find("https://A.example.:80/")->authority, "A.example.:80");
+}
+
+TEST(RouteCache, TheUserInAUrlBecomesAnAuthorization) {
+  RouteCache routes({}, {});
+  EXPECT_EQ(routes.Find("http://a.example/@")->authorization, "");
+  EXPECT_EQ(routes.Find("http://ann@a.example/")->authorization, "Basic YW5uOg==");       // ann:
+  EXPECT_EQ(routes.Find("http://a:5%%40%@a.example/")->authorization, "Basic YTo1JUAl");  // a:5%@%
 }
 
 TEST(RouteCache, DefaultsApplyToTheTargetBehindAProxy) {

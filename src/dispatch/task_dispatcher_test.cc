@@ -232,7 +232,7 @@ TEST_F(TaskDispatcherTest, RetryAfterIsReportedAsSecondsAndAsADate) {
   target_->Script({{.status = 429, .headers = {{"Retry-After", "30"}}}});
   EXPECT_EQ(Run().retry_after, absl::Seconds(30));
   target_->Script({{.status = 503, .headers = {{"Retry-After", "Fri, 31 Dec 2100 23:59:59 GMT"}}}});
-  EXPECT_GT(Run().retry_after, absl::Hours(1)) << "our limit; that of libcurl 8.13 is six hours";
+  EXPECT_GT(Run().retry_after, absl::Hours(1));
   target_->Script({{.status = 503, .headers = {{"Retry-After", "soon"}}}});
   EXPECT_EQ(Run().retry_after, absl::ZeroDuration());
   target_->Script({{.status = 503}});

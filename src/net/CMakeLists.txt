@@ -49,7 +49,7 @@ sluice_library(sluice_net_client
     client/clock_difference.cc client/grpc_channel.cc client/grpc_client_call.cc
     client/grpc_client_stream.cc client/grpc_client_wire.cc client/grpc_connection.cc
     client/grpc_request.cc client/grpc_response.cc
-    client/host_connector.cc client/http2_client_session.cc client/loop_thread.cc
+    client/host_connector.cc client/http2_client_session.cc client/http_response_reader.cc client/loop_thread.cc
     client/name_lookup.cc client/proxy.cc client/proxy_tunnel.cc client/socket_connector.cc
   DEPS sluice_net absl::inlined_vector absl::strings PkgConfig::CARES)
 
@@ -57,8 +57,8 @@ sluice_library(sluice_net_client
 sluice_library(sluice_net_http_client
   SOURCES
     client/http_client.cc client/http_host_connector.cc client/http_request_session.cc
-    client/http_response_parser.cc client/http_url.cc
-  DEPS sluice_net_client sluice_llhttp)
+    client/http_url.cc
+  DEPS sluice_net_client)
 sluice_package_libraries(sluice_llhttp sluice_net sluice_net_client sluice_net_http_client)
 
 # Servers on loopback ports, and clients that send what they like.
@@ -79,7 +79,7 @@ sluice_test(net_test
     client/clock_difference_test.cc client/grpc_channel_faults_test.cc client/grpc_channel_test.cc
     client/grpc_channel_tls_test.cc client/grpc_client_wire_test.cc client/host_connector_test.cc
     client/http_client_test.cc client/http_client_tls_test.cc client/http_connection_pool_test.cc
-    client/proxy_test.cc
+    client/http_response_reader_test.cc client/proxy_test.cc
   DEPS sluice_net sluice_net_testing sluice_net_http_client sluice_net_client)
 
 # Measures the process, so it is one of its own, and sanitizers change what it measures.

@@ -45,19 +45,22 @@ Status UseClientCertificate(const ClientCertificate& own, SSL_CTX* context) {
                          own.key_file, TakeTlsError());
 }
 
-// Verifies the certificate against `host`. An address is never sent as SNI (RFC 6066).
-bool SetExpectedHost(std::string host, SSL* ssl) {
-  X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
-  if (X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1) return true;
-  if (host.ends_with('.')) host.pop_back();  // of an absolute name; certificates have none
-  // With an empty name, OpenSSL would accept any certificate.
-  if (host.empty() || host.find('\0') != std::string::npos) return false;
-  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-  return X509_VERIFY_PARAM_set1_host(expected, host.data(), host.size()) == 1 &&
-         SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data()) == 1;
-}
-
 }  // namespace
+
+Status SetExpectedHost(const std::string& host, SSL* ssl) {
+  X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
+  if (X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1) return {};
+  std::string name = host;
+  if (name.ends_with('.')) name.pop_back();  // of an absolute name; certificates have none
+  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
+  // OpenSSL would accept any certificate for an empty name, and any subdomain after a leading dot.
+  if (name.empty() || name.starts_with('.') || name.contains('\0') ||
+      X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size()) != 1 ||
+      SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data()) != 1) {
+    return InvalidArgument("TLS: {:?} is not a valid host name for a certificate", host);
+  }
+  return {};
+}
 
 StatusOr<std::shared_ptr<const TlsClientContext>> TlsClientContext::Make(
     const std::string& root_file, const ClientCertificate& own) {
@@ -91,9 +94,7 @@ StatusOr<std::unique_ptr<ByteStream>> TlsClientContext::Connect(UniqueFd socket,
     SSL_ctrl(ssl.get(), purpose, /*larg=*/1, trusted.certificates.get());  // takes a reference
   }
   ERR_clear_error();
-  if (!SetExpectedHost(host, ssl.get())) {
-    return InvalidArgument("TLS: {:?} is not a valid host name for a certificate", host);
-  }
+  SLUICE_RETURN_IF_ERROR(SetExpectedHost(host, ssl.get()));
   std::string offer(1, static_cast<char>(protocol.size()));
   offer += protocol;
   // Unlike all others, this function returns 0 for success.

@@ -25,6 +25,10 @@ struct ClientCertificate {
   std::string key_file;
 };
 
+/// Makes `ssl` verify the server's certificate against `host`, and name that host to the server. An
+/// address is never sent as a name (RFC 6066). Errors: INVALID_ARGUMENT.
+Status SetExpectedHost(const std::string& host, SSL* ssl);
+
 class TlsClientContext {
  public:
   /// `root_file`: the trusted certificates in PEM format; empty: those of the system, which

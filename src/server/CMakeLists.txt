@@ -3,6 +3,7 @@ if(SLUICE_CORE_ONLY)
 endif()
 
 set(SLUICE_SPEAKS_API ON)
+find_package(CURL 7.88 REQUIRED GLOBAL)
 
 sluice_library(sluice_server
   SOURCES
@@ -16,6 +17,7 @@ sluice_library(sluice_server
       backup/schedule.cc backup/takeover.cc backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
+    curl_trust.cc
     data_directory.cc
     data_replacement.cc
     data_warnings.cc
@@ -49,7 +51,7 @@ sluice_library(sluice_server
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
-    sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_console sluice_store_rocksdb)
+    sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_console sluice_store_rocksdb CURL::libcurl)
 
 sluice_test(server_test
   SOURCES backup/archive_test.cc backup/aws_credentials_test.cc backup/bucket_pruner_test.cc backup/bucket_target_test.cc

@@ -11,8 +11,8 @@
 #include <memory>
 #include <utility>
 
-#include "dispatch/curl_trust.h"
 #include "net/certificate_files.h"
+#include "server/curl_trust.h"
 #include "sluice/env/monotonic_clock.h"
 
 namespace sluice::server {
@@ -93,8 +93,7 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
 /// passphrase it has to ask for.
 Status SetPemFile(CURL* curl, const std::string& path, CURLoption as_text, CURLoption as_path) {
   std::error_code ignored;
-  const bool takes_text =
-      dispatch::LibcurlSharesOpenSsl() && std::filesystem::is_regular_file(path, ignored);
+  const bool takes_text = LibcurlSharesOpenSsl() && std::filesystem::is_regular_file(path, ignored);
   StatusOr<std::string> pem = takes_text ? net::PemFile(path).Read() : NotFound("{}", path);
   if (absl::IsInvalidArgument(pem.status())) return pem.status();
   if (!pem.ok() || pem->find("ENCRYPTED") != std::string::npos) {
@@ -113,7 +112,7 @@ StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
     headers.reset(::curl_slist_append(headers.release(), header.c_str()));
     SLUICE_CHECK(headers != nullptr, "libcurl allocates a header");
   }
-  const dispatch::CurlTrust trust(curl, request.ca_file);
+  const CurlTrust trust(curl, request.ca_file);
   SetConnectionOptions(curl, request);
   if (!request.certificate_file.empty()) {
     SLUICE_RETURN_IF_ERROR(

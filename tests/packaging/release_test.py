@@ -29,12 +29,12 @@ from unpacking import elf_files, library_search_path, run, unpack_image
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MACHINES = {"amd64": "x86_64", "arm64": "aarch64"}
 WHEEL_BYTES_MAX = 35_000_000
-# What depends on protobuf, RocksDB, SQLite, libcurl, llhttp, libpq and librdkafka.
+# What depends on protobuf, RocksDB, SQLite, OpenSSL, libcurl, llhttp, libpq and librdkafka.
 REPEATED_TESTS = (
     "conformance_python_grpc", "conformance_python_rest", "conformance_reflection", "dispatch_python", "errors_python",
     "pubsub_python_resources", "pubsub_python_publish", "pubsub_python_push", "pubsub_python_rest", "rest_bad_input",
     "access", "clock", "commands", "full_disk", "log_loss", "kill_rounds", "consume", "sink_python", "work_queue",
-    "released_work_queue", "cluster")
+    "released_work_queue", "cluster", "odd_receivers")
 
 
 class Release(unittest.TestCase):

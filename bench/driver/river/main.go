@@ -5,9 +5,13 @@
 //
 //	river-driver sluice|river single|batch|paced ADDRESS
 //	river-driver certificate
+//
+// River's workers run in a child process, `river-driver workers ADDRESS`, so that their CPU time can be told from that of
+// the callers and receivers.
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/hmac"
@@ -24,6 +28,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,10 +80,19 @@ func sluice(address string) func([]hook) {
 	}
 }
 
-func riverQueue(address string, web *http.Client) func([]hook) {
-	driver := riverpgxv5.New(must(pgxpool.New(ctx, address+"&pool_max_conns=32")))
-	quiet := slog.New(slog.DiscardHandler)
-	must(must(rivermigrate.New(driver, &rivermigrate.Config{Logger: quiet})).Migrate(ctx, rivermigrate.DirectionUp, nil))
+var quiet = slog.New(slog.DiscardHandler)
+
+// The fetch intervals are much shorter than River's defaults, which favours River.
+const fetchCooldown, fetchPollInterval = 2 * time.Millisecond, 20 * time.Millisecond
+
+func riverDatabase(address string) *riverpgxv5.Driver {
+	return riverpgxv5.New(must(pgxpool.New(ctx, address+"&pool_max_conns=32")))
+}
+
+// runWorkers prints a line when the workers have started, and returns at the end of its input.
+func runWorkers(address string) {
+	web := httptest.NewTLSServer(nil).Client() // all test servers have the same certificate
+	web.Transport.(*http.Transport).MaxIdleConnsPerHost = 100
 	workers := river.NewWorkers()
 	river.AddWorker(workers, river.WorkFunc(func(_ context.Context, job *river.Job[hook]) error {
 		mac := hmac.New(sha256.New, []byte(job.Args.Customer))
@@ -91,10 +105,31 @@ func riverQueue(address string, web *http.Client) func([]hook) {
 		}
 		return response.Body.Close()
 	}))
-	// The fetch intervals are much shorter than River's defaults, which favours River.
-	client := must(river.NewClient(driver, &river.Config{Workers: workers, Logger: quiet, FetchCooldown: 2 * time.Millisecond,
-		FetchPollInterval: 20 * time.Millisecond, Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: inFlight}}}))
+	client := must(river.NewClient(riverDatabase(address), &river.Config{Workers: workers, Logger: quiet, FetchCooldown: fetchCooldown,
+		FetchPollInterval: fetchPollInterval, Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: inFlight}}}))
 	must(0, client.Start(ctx))
+	fmt.Println("started")
+	must(io.Copy(io.Discard, os.Stdin))
+	must(0, client.Stop(ctx))
+}
+
+// startWorkers returns a function that ends the workers, and returns the CPU time that they have used.
+func startWorkers(address string) func() time.Duration {
+	must(must(rivermigrate.New(riverDatabase(address), &rivermigrate.Config{Logger: quiet})).Migrate(ctx, rivermigrate.DirectionUp, nil))
+	child := exec.Command(must(os.Executable()), "workers", address)
+	child.Stderr = os.Stderr
+	input, output := must(child.StdinPipe()), must(child.StdoutPipe())
+	must(0, child.Start())
+	must(bufio.NewReader(output).ReadString('\n'))
+	return func() time.Duration {
+		must(0, input.Close())
+		must(0, child.Wait())
+		return child.ProcessState.UserTime() + child.ProcessState.SystemTime()
+	}
+}
+
+func riverQueue(address string) func([]hook) {
+	client := must(river.NewClient(riverDatabase(address), &river.Config{Logger: quiet, FetchCooldown: fetchCooldown}))
 	return func(hooks []hook) {
 		if len(hooks) == 1 {
 			must(client.Insert(ctx, hooks[0], nil))
@@ -109,6 +144,10 @@ func riverQueue(address string, web *http.Client) func([]hook) {
 }
 
 func main() {
+	if os.Args[1] == "workers" {
+		runWorkers(os.Args[2])
+		return
+	}
 	var lock sync.Mutex
 	var latencies []time.Duration
 	var received, connections atomic.Int64
@@ -135,12 +174,12 @@ func main() {
 		return
 	}
 	var enqueue func([]hook)
+	stopWorkers := func() time.Duration { return 0 }
 	if os.Args[1] == "sluice" {
 		enqueue = sluice(os.Args[3])
 	} else {
-		web := servers[0].Client()
-		web.Transport.(*http.Transport).MaxIdleConnsPerHost = 100
-		enqueue = riverQueue(os.Args[3], web)
+		stopWorkers = startWorkers(os.Args[3])
+		enqueue = riverQueue(os.Args[3])
 	}
 	load := map[string]struct {
 		callers, batch, count int64
@@ -172,10 +211,11 @@ func main() {
 		time.Sleep(2 * time.Millisecond)
 	}
 	rate := float64(received.Load()) / time.Since(begin).Seconds()
+	workersTime := stopWorkers()
 	lock.Lock()
 	latencies = latencies[hosts:]
 	slices.Sort(latencies)
 	must(0, json.NewEncoder(os.Stdout).Encode(map[string]any{"count": received.Load(), "duplicates": received.Load() - load.count,
 		"rate": rate, "p50_ms": latencies[len(latencies)/2].Seconds() * 1e3, "p99_ms": latencies[len(latencies)*99/100].Seconds() * 1e3,
-		"connections": connections.Load()}))
+		"connections": connections.Load(), "workers_cpu_s": workersTime.Seconds()}))
 }

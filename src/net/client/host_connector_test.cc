@@ -123,7 +123,7 @@ TEST(HostConnector, AProxyIsAskedForTheHostByItsName) {
   EXPECT_EQ(names.queries(), 0);
   EXPECT_EQ(request,
             "CONNECT server.test:443 HTTP/1.1\r\nHost: server.test:443\r\n"
-            "Proxy-Authorization: Basic dXNlcjpwQHNz\r\n\r\n");
+            "Proxy-Authorization: Basic dXNlcjpwQHNz\r\nProxy-Connection: Keep-Alive\r\n\r\n");
 }
 
 TEST(HostConnector, AProxysRefusalIsQuoted) {
@@ -141,10 +141,10 @@ TEST(HostConnector, AnEndlessProxyResponseFails) {
   const NameServer names({});
   RawServer proxy([](RawConnection& connection) {
     ReadConnect(connection);
-    connection.Write("HTTP/1.1 200 OK\r\nX: " + std::string(100'000, 'x'));
+    connection.Write("HTTP/1.1 200 OK\r\nX: " + std::string(300'000, 'x'));
   });
   ExpectUnavailable(ChannelClient("server.test:443", Through(proxy, names)).Call("/test/Echo", ""),
-                    "header of more than 16384 bytes");
+                    "header of more than 262144 bytes");
 }
 
 TEST(HostConnector, ASilentProxyTimesOut) {

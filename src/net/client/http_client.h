@@ -20,7 +20,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "net/byte_stream.h"
-#include "net/client/http_response_parser.h"
+#include "net/client/http_client_response.h"
+#include "net/client/http_response_reader.h"
 #include "net/client/http_url.h"
 #include "net/event_loop.h"
 #include "net/http.h"
@@ -55,7 +56,7 @@ struct HttpClientRequest {
 };
 
 struct HttpClientOptions {
-  HttpResponseParser::Limits response = {};
+  HttpResponseReader::Limits response = {};
   /// From Send to the last byte of the response, including the connection.
   Duration deadline = absl::Seconds(30);
   Duration connect_deadline = absl::Seconds(15);  ///< The part of it for connecting.

@@ -4,11 +4,11 @@
 namespace sluice::net {
 
 void HttpRequestSession::Receive(std::string_view bytes) {
-  if (!parser_) return CloseConnection();  // unsolicited input
+  if (!reader_) return CloseConnection();  // unsolicited input
   received_bytes_ += bytes.size();
-  parser_->Parse(bytes);
-  if (!parser_->IsDone()) return;
-  if (listener_ == nullptr || !parser_->IsReusable()) return CloseConnection();
+  reader_->Read(bytes);
+  if (!reader_->is_done()) return;
+  if (listener_ == nullptr || !reader_->keeps_connection()) return CloseConnection();
   listener_->OnResponse();
 }
 
@@ -25,10 +25,25 @@ std::int64_t HttpRequestSession::TransferredBytes() const {
 }
 
 StatusOr<HttpClientResponse> HttpRequestSession::TakeResponse() {
-  parser_->ParseEnd();
-  StatusOr<HttpClientResponse> response = parser_->Take();
-  parser_.reset();
-  return response;
+  HttpResponseReader reader = *std::move(reader_);
+  reader_.reset();
+  reader.ReadEnd();
+  using Problem = HttpResponseReader::Problem;
+  switch (reader.problem()) {
+    case Problem::kNone:
+      break;
+    case Problem::kNotHttp:
+    case Problem::kMalformed:
+      return Unavailable("the response is not valid HTTP");
+    case Problem::kHeadTooLong:
+      return Unavailable("the response has more than {} bytes of headers",
+                         limits_.header_bytes_max);
+    case Problem::kBodyTooLong:
+      return Unavailable("the response is larger than {} bytes", limits_.body_bytes_max);
+    case Problem::kCutOff:
+      return Unavailable("the connection was closed before the response was complete");
+  }
+  return HttpClientResponse{reader.status(), reader.Headers(), reader.TakeBody()};
 }
 
 }  // namespace sluice::net

@@ -12,8 +12,10 @@
 #include <string_view>
 #include <utility>
 
-#include "net/client/http_response_parser.h"
+#include "net/client/http_client_response.h"
+#include "net/client/http_response_reader.h"
 #include "net/session.h"
+#include "sluice/status.h"
 
 namespace sluice::net {
 
@@ -31,21 +33,21 @@ class HttpRequestSession final : public Session {
 
   /// `request` is sent when the connection begins. `listener` outlives the session; without one,
   /// the connection ends after the first exchange.
-  HttpRequestSession(std::string request, const HttpResponseParser::Limits& limits,
+  HttpRequestSession(std::string request, const HttpResponseReader::Limits& limits,
                      Listener* listener)
       : limits_(limits), listener_(listener), request_(std::move(request)) {
-    parser_.emplace(limits_);
+    reader_.emplace(limits_);
   }
 
   /// Requires: the response of the last request was taken.
   void Send(std::string request) {
     request_ = std::move(request);
-    parser_.emplace(limits_);
+    reader_.emplace(limits_);
     WantOutput();
   }
   /// Returns the response, or an error if it is incomplete. Call it once per request.
   [[nodiscard]] StatusOr<HttpClientResponse> TakeResponse();
-  [[nodiscard]] bool HasResponse() const { return parser_ && parser_->IsDone(); }
+  [[nodiscard]] bool HasResponse() const { return reader_ && reader_->is_done(); }
   /// The bytes that the connection has read or written so far, for all requests.
   [[nodiscard]] std::int64_t TransferredBytes() const;
   /// Closes the connection at the end of the loop's round.
@@ -59,14 +61,14 @@ class HttpRequestSession final : public Session {
   void Ping() override {}
   [[nodiscard]] bool IsFinished() const override { return false; }
   [[nodiscard]] std::size_t held_bytes() const override {
-    return request_.capacity() + (parser_ ? parser_->held_bytes() : 0);
+    return request_.capacity() + (reader_ ? reader_->held_bytes() : 0);
   }
 
  private:
-  const HttpResponseParser::Limits limits_;
+  const HttpResponseReader::Limits limits_;
   Listener* const listener_;
   std::string request_;                       // empty once it is in the output
-  std::optional<HttpResponseParser> parser_;  // none between exchanges
+  std::optional<HttpResponseReader> reader_;  // none between exchanges
   const Output* output_ = nullptr;            // the connection's; null until the first request
   std::size_t received_bytes_ = 0;
   std::size_t produced_bytes_ = 0;

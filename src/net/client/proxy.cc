@@ -84,6 +84,17 @@ StatusOr<std::optional<Proxy>> ProxyFor(const std::string& host, const ProxySett
   return proxy;
 }
 
+std::string BasicAuthorization(std::string_view user_and_password) {
+  std::string decoded;
+  for (std::string_view rest = user_and_password; !rest.empty();) {
+    const auto escape = rest.starts_with('%') ? DecodePercent(rest.substr(0, 3)) : std::nullopt;
+    decoded += escape.has_value() ? escape->front() : rest.front();
+    rest.remove_prefix(escape.has_value() ? 3 : 1);
+  }
+  if (!user_and_password.contains(':')) decoded += ':';
+  return "Basic " + absl::Base64Escape(decoded);
+}
+
 StatusOr<Proxy> Proxy::Parse(std::string_view url) {
   std::string_view rest = url;
   if (const std::size_t scheme = rest.find("://"); scheme != std::string_view::npos) {
@@ -99,9 +110,9 @@ StatusOr<Proxy> Proxy::Parse(std::string_view url) {
   rest = rest.substr(0, rest.find('/'));
   Proxy proxy;
   if (const std::size_t at = rest.rfind('@'); at != std::string_view::npos) {
-    const std::optional<std::string> user = DecodePercent(rest.substr(0, at));
-    if (!user) return InvalidArgument("the proxy's user or password has an invalid escape");
-    proxy.authorization = "Basic " + absl::Base64Escape(*user);
+    if (!DecodePercent(rest.substr(0, at)))
+      return InvalidArgument("the proxy's user or password has an invalid escape");
+    proxy.authorization = BasicAuthorization(rest.substr(0, at));
     rest.remove_prefix(at + 1);
   }
   constexpr std::uint16_t kPortDefault = 80;

@@ -44,6 +44,10 @@ struct Proxy {
   static StatusOr<Proxy> Parse(std::string_view url);
 };
 
+/// Returns the value of an Authorization or Proxy-Authorization header for the `user:password` of a
+/// URL. The password is optional, and a percent sign that begins no escape stands for itself.
+[[nodiscard]] std::string BasicAuthorization(std::string_view user_and_password);
+
 /// Returns nullopt for a direct connection, which loopback addresses always get. Errors:
 /// INVALID_ARGUMENT, without the password, if the proxy is not an HTTP proxy.
 StatusOr<std::optional<Proxy>> ProxyFor(const std::string& host, const ProxySettings& settings);

@@ -3,7 +3,6 @@
 
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <string_view>
@@ -15,8 +14,7 @@
 namespace sluice::net {
 namespace {
 
-constexpr std::size_t kResponseBytesMax = std::size_t{16} * 1024;
-constexpr std::string_view kHeaderEnd = "\r\n\r\n";
+constexpr std::size_t kResponseBytesMax = std::size_t{256} * 1024;
 
 bool IsTransient(int error) { return error == EAGAIN || error == EINTR; }
 
@@ -25,7 +23,7 @@ std::string RequestFor(const Proxy& proxy, const std::string& to) {
   if (!proxy.authorization.empty()) {
     request += fmt::format("Proxy-Authorization: {}\r\n", proxy.authorization);
   }
-  return request + "\r\n";
+  return request + "Proxy-Connection: Keep-Alive\r\n\r\n";
 }
 
 }  // namespace
@@ -35,7 +33,10 @@ ProxyTunnel::ProxyTunnel(EventLoop* loop, UniqueFd socket, const Proxy& proxy, c
       socket_(std::move(socket)),
       proxy_(proxy.address.ToString()),
       to_(to.ToString()),
-      request_(RequestFor(proxy, to_)) {}
+      request_(RequestFor(proxy, to_)),
+      response_({.header_bytes_max = kResponseBytesMax}) {
+  response_.Reset({.expects_no_body = true});
+}
 
 ProxyTunnel::~ProxyTunnel() {
   if (is_watched_) loop_->Unwatch(socket_.get(), this);
@@ -68,33 +69,25 @@ Status ProxyTunnel::Read() {
   std::array<char, 1024> buffer;
   const ssize_t seen = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_PEEK);
   if (seen < 0 && IsTransient(errno)) return {};
-  if (seen <= 0) return Unavailable("the proxy {} closed the connection to {}", proxy_, to_);
-  // The terminator may span two reads.
-  const std::size_t before = response_.size();
-  response_.append(buffer.data(), static_cast<std::size_t>(seen));
-  const std::size_t end =
-      response_.find(kHeaderEnd, before - std::min(before, kHeaderEnd.size() - 1));
-  if (end != std::string::npos) response_.resize(end + kHeaderEnd.size());
-  // The peeked bytes are available, so this read is complete.
-  const std::size_t taken = response_.size() - before;
-  if (::recv(socket_.get(), buffer.data(), taken, 0) != static_cast<ssize_t>(taken)) {
-    return Unavailable("the proxy {} cannot be read from", proxy_);
+  if (seen > 0) {
+    const std::size_t used = response_.Read({buffer.data(), static_cast<std::size_t>(seen)});
+    // The peeked bytes are available, so this read is complete.
+    if (::recv(socket_.get(), buffer.data(), used, 0) != static_cast<ssize_t>(used))
+      return Unavailable("the proxy {} cannot be read from", proxy_);
+    if (!response_.is_done()) return {};
   }
-  if (end == std::string::npos) {
-    if (response_.size() <= kResponseBytesMax) return {};
+  if (response_.status() >= 300) {
+    return Unavailable("the proxy {} refuses to connect to {}: {}", proxy_, to_,
+                       Quote(response_.status_text()));
+  }
+  is_open_ = response_.is_complete();
+  if (is_open_) return {};
+  if (response_.problem() == HttpResponseReader::Problem::kHeadTooLong) {
     return Unavailable("the proxy {} sent a header of more than {} bytes", proxy_,
                        kResponseBytesMax);
   }
-  const std::string_view line = std::string_view(response_).substr(0, response_.find("\r\n"));
-  if (!line.starts_with("HTTP/1.")) {
-    return Unavailable("the proxy {} did not respond in HTTP/1", proxy_);
-  }
-  const std::string_view status = line.substr(std::min(line.find(' ') + 1, line.size()));
-  if (!status.starts_with('2')) {
-    return Unavailable("the proxy {} refuses to connect to {}: {}", proxy_, to_, Quote(status));
-  }
-  is_open_ = true;
-  return {};
+  if (seen > 0) return Unavailable("the proxy {} did not respond in HTTP/1", proxy_);
+  return Unavailable("the proxy {} closed the connection to {}", proxy_, to_);
 }
 
 void ProxyTunnel::Finish(const Status& status) {

@@ -12,17 +12,13 @@
 // Threading: any thread may call the methods.
 
 #include <curl/curl.h>
-#include <openssl/ssl.h>
 
-#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "net/trust_store.h"
-#include "sluice/env/monotonic_clock.h"
-#include "sluice/status.h"
 
-namespace sluice::dispatch {
+namespace sluice::server {
 
 /// Returns whether libcurl uses the same TLS library as this program. It does in all packages of
 /// Sluice.
@@ -37,21 +33,10 @@ class CurlTrust {
   CurlTrust(const CurlTrust&) = delete;
   CurlTrust& operator=(const CurlTrust&) = delete;
 
-  /// Turns on verification for one connection. Returns a version number of the trusted
-  /// certificates, with which the caller can later ask the net::TrustStore whether they have
-  /// changed. A caller that replaces CURLOPT_SSL_CTX_FUNCTION must call this method from its own
-  /// function.
-  /// Errors: the error of the net::TrustStore, if the store has never loaded any certificates.
-  StatusOr<std::uint64_t> RequireVerification(SSL_CTX* context, env::MonotonicTime now) const;
-
-  /// Returns the trust store, or null if libcurl uses another TLS library and therefore loads the
-  /// certificates itself.
-  [[nodiscard]] const std::shared_ptr<net::TrustStore>& store() const { return store_; }
-
  private:
   static CURLcode OnContext(CURL* easy, void* context, void* self);
 
   std::shared_ptr<net::TrustStore> store_;
 };
 
-}  // namespace sluice::dispatch
+}  // namespace sluice::server

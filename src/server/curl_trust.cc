@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "dispatch/curl_trust.h"
+#include "server/curl_trust.h"
 
 #include <fmt/format.h>
+#include <openssl/ssl.h>
 
 #include <chrono>
 #include <string_view>
 
 #include "env/posix/ca_bundle.h"
 
-namespace sluice::dispatch {
+namespace sluice::server {
 namespace {
 
 net::TrustSources DefaultTrustSources(CURL* easy) {
@@ -47,25 +48,18 @@ CurlTrust::CurlTrust(CURL* easy, const std::string& ca_file) {
   curl_easy_setopt(easy, CURLOPT_CAPATH, NullIfEmpty(sources.directories));
 }
 
-StatusOr<std::uint64_t> CurlTrust::RequireVerification(SSL_CTX* context,
-                                                       env::MonotonicTime now) const {
-  const net::TrustStore::Snapshot trusted = store_->Current(now);
-  if (trusted.certificates == nullptr) return trusted.status;
-  SSL_CTX_set1_cert_store(context, trusted.certificates.get());
-  // As in libcurl, a trusted certificate need not be a root.
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-  return trusted.generation;
-}
-
 CURLcode CurlTrust::OnContext(CURL* /*easy*/, void* context, void* self) {
   auto* const tls = static_cast<SSL_CTX*>(context);
   // libcurl verifies an HTTPS proxy itself, and would add its certificates to the shared store.
   if (SSL_CTX_get_verify_mode(tls) != SSL_VERIFY_NONE) return CURLE_OK;
-  const auto now = std::chrono::steady_clock::now();
-  return static_cast<CurlTrust*>(self)->RequireVerification(tls, now).ok()
-             ? CURLE_OK
-             : CURLE_SSL_CACERT_BADFILE;
+  const net::TrustStore::Snapshot trusted =
+      static_cast<CurlTrust*>(self)->store_->Current(std::chrono::steady_clock::now());
+  if (trusted.certificates == nullptr) return CURLE_SSL_CACERT_BADFILE;
+  SSL_CTX_set1_cert_store(tls, trusted.certificates.get());
+  // As in libcurl, a trusted certificate need not be a root.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(tls), X509_V_FLAG_PARTIAL_CHAIN);
+  SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, nullptr);
+  return CURLE_OK;
 }
 
-}  // namespace sluice::dispatch
+}  // namespace sluice::server
