@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/ledger/overlay.h"
 
+#include <span>
+
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -24,14 +26,15 @@ Overlay::Family& Overlay::FamilyOf(std::string_view key) const {
 void Overlay::Set(std::string key, std::optional<std::string> value) {
   const std::size_t key_bytes = key.size();
   const std::size_t value_bytes = ValueBytes(value);
-  const auto found = entries_.lazy_emplace(key, [&](const auto& construct) {
+  const auto found = entries_.lazy_emplace(std::string_view(key), [&](const auto& construct) {
     std::vector<Entry*>& unsorted = FamilyOf(key).unsorted;
-    auto added = std::make_unique<Entry>(Entry{std::move(key), std::nullopt, 0, unsorted.size()});
+    const std::size_t hash = ByKey()(key);
+    auto added = std::make_unique<Entry>(std::move(key), std::nullopt, hash, 0, unsorted.size());
     unsorted.push_back(added.get());
     bytes_ += key_bytes + kEntryOverheadBytes;
-    construct(std::string_view(unsorted.back()->key), std::move(added));
+    construct(std::move(added));
   });
-  Entry& entry = *found->second;
+  Entry& entry = **found;
   bytes_ -= ValueBytes(entry.value);
   if (entry.frame != open_frame_) {
     entry.frame = open_frame_;
@@ -55,7 +58,7 @@ void Overlay::Erase(Entry& entry) {
   } else {
     family.sorted.erase(entry.key);
   }
-  entries_.erase(entries_.find(entry.key));
+  entries_.erase(entries_.find(&entry));
 }
 
 void Overlay::Put(std::string key, std::string value) { Set(std::move(key), std::move(value)); }
@@ -69,7 +72,7 @@ void Overlay::DeleteRange(store::KeyRange range) {
 
 const std::optional<std::string>* Overlay::Find(std::string_view key) const {
   const auto it = entries_.find(key);
-  return it == entries_.end() ? nullptr : &it->second->value;
+  return it == entries_.end() ? nullptr : &(*it)->value;
 }
 
 void Overlay::CaptureRange(const store::KeyRange& range, Capture* out) const {
@@ -110,8 +113,20 @@ store::Batch Overlay::CloseFrame() {
 }
 
 void Overlay::Applied(FrameNumber frame) {
+  // Entries wait here long enough to leave the CPU's cache. We first fetch an entry, and four steps
+  // later what it points to.
+  const auto prefetch = [this](std::span<Entry* const> next) {
+    if (next.size() <= 8) return;
+    __builtin_prefetch(&next[8]->key);
+    __builtin_prefetch(&next[8]->frame);
+    __builtin_prefetch(next[4]->key.data());
+    entries_.prefetch(next[4]);
+  };
   while (!closed_.empty() && closed_.front().first <= frame) {
-    for (Entry* const entry : closed_.front().second) {
+    const std::vector<Entry*>& entries = closed_.front().second;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      prefetch(std::span(entries).subspan(i));
+      Entry* const entry = entries[i];
       // Otherwise a later frame changed the key again and will remove the entry.
       if (entry->frame == closed_.front().first) Erase(*entry);
     }

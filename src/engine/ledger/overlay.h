@@ -24,7 +24,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
+#include "absl/hash/hash.h"
 #include "store/batch.h"
 #include "store/keys.h"
 
@@ -73,8 +74,22 @@ class Overlay {
   struct Entry {
     std::string key;
     std::optional<std::string> value;
+    std::size_t hash = 0;
     FrameNumber frame = 0;                   // the last frame that changed the key
     std::optional<std::size_t> unsorted_at;  // its index in Family::unsorted
+  };
+  /// Finds an entry by its key, or by its address. An entry has its hash, so neither a removal nor
+  /// the table's growth reads its key, which is rarely still in the CPU's cache.
+  struct ByKey {
+    using is_transparent = void;
+    using Owned = std::unique_ptr<Entry>;
+
+    std::size_t operator()(std::string_view key) const { return absl::Hash<std::string_view>()(key); }
+    std::size_t operator()(const Entry* entry) const { return entry->hash; }
+    std::size_t operator()(const Owned& entry) const { return entry->hash; }
+    bool operator()(const Owned& a, std::string_view key) const { return a->key == key; }
+    bool operator()(const Owned& a, const Entry* b) const { return a.get() == b; }
+    bool operator()(const Owned& a, const Owned& b) const { return a == b; }
   };
   /// The entries whose keys have the same first byte. Each entry is in either `unsorted` or
   /// `sorted`.
@@ -87,7 +102,7 @@ class Overlay {
   void Erase(Entry& entry);
   Family& FamilyOf(std::string_view key) const;
 
-  absl::flat_hash_map<std::string_view, std::unique_ptr<Entry>> entries_;
+  absl::flat_hash_set<std::unique_ptr<Entry>, ByKey, ByKey> entries_;
   mutable std::array<Family, 256> families_;
   std::vector<Entry*> open_;  // the entries that the open frame has changed, without duplicates
   std::vector<store::KeyRange> open_ranges_;
