@@ -94,11 +94,9 @@ constexpr Duration kShortDeadline = absl::Milliseconds(200);
 class Pending {
  public:
   void Set(HttpResult result) {
-    {
-      const std::lock_guard lock(mutex_);
-      result_ = std::move(result);
-      is_set_ = true;
-    }
+    const std::lock_guard lock(mutex_);  // the waiter destroys this object once it has the lock
+    result_ = std::move(result);
+    is_set_ = true;
     changed_.notify_all();
   }
   HttpResult Wait() {

@@ -6,8 +6,11 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <future>
 #include <thread>
 #include <vector>
+
+#include "env/wake_batch.h"
 
 namespace sluice::net {
 namespace {
@@ -40,6 +43,22 @@ TEST(EventLoop, RunsPostsOfOtherThreadsInOrderAndAllBeforeItStops) {
   ASSERT_EQ(ran.size(), static_cast<std::size_t>(kPosts));
   EXPECT_TRUE(std::is_sorted(ran.begin(), ran.end()));
   EXPECT_FALSE(loop->IsOwnThread());
+}
+
+TEST(EventLoop, PostsWithinABatchRunOnceItHasEnded) {
+  const std::unique_ptr<EventLoop> loop = MakeLoop();
+  std::thread thread([&] { loop->Run(); });
+  for (int i = 0; i < 1000; ++i) {  // so that the loop is asleep in most rounds
+    std::promise<void> ran;
+    std::future<void> has_run = ran.get_future();
+    {
+      const env::WakeBatch batch;
+      loop->Post([done = std::move(ran)]() mutable { done.set_value(); });
+    }
+    EXPECT_EQ(has_run.wait_for(std::chrono::minutes(1)), std::future_status::ready);
+  }
+  loop->Stop();
+  thread.join();
 }
 
 TEST(EventLoop, DeferredTasksRunAfterPostsUnlessUnscheduled) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/tls_client_context.h"
 
+#include <absl/strings/ascii.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <unistd.h>
@@ -50,8 +51,8 @@ Status UseClientCertificate(const ClientCertificate& own, SSL_CTX* context) {
 Status SetExpectedHost(const std::string& host, SSL* ssl) {
   X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
   if (X509_VERIFY_PARAM_set1_ip_asc(expected, host.c_str()) == 1) return {};
-  std::string name = host;
-  if (name.ends_with('.')) name.pop_back();  // of an absolute name; certificates have none
+  std::string name = absl::AsciiStrToLower(host);  // some servers match the name byte by byte
+  if (name.ends_with('.')) name.pop_back();        // of an absolute name; certificates have none
   X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   // OpenSSL would accept any certificate for an empty name, and any subdomain after a leading dot.
   if (name.empty() || name.starts_with('.') || name.contains('\0') ||

@@ -124,6 +124,8 @@ CASES = [
     Case("accepts_oddly_then_reads", [OK + b"Content-Length: many\r\n\r\n", 0.2, b"ok", 0.2, READ, CLOSE], body=LARGE),
     Case("sends_3_mb_before_it_reads", [OK + b"Content-Length: 3000000\r\n\r\n" + b"x" * 3_000_000, READ], body=LARGE),
     Case("accepts_and_never_reads", [IGNORE, OK + CLOSING + EMPTY, 0.3, CLOSE], body=LARGE),
+    Case("accepts_and_resets_without_reading", [IGNORE, OK + EMPTY, 0.3, RESET], body=MEDIUM),
+    Case("chunks_with_a_parameter", [OK + b"Transfer-Encoding: chunked;q=1\r\n\r\n0\r\n\r\n", HOLD], keeps=False),
     Case("refuses_early_and_resets", [IGNORE, b"HTTP/1.1 413 Too Large\r\n" + CLOSING + EMPTY, 0.3, RESET], "413", body=LARGE),
     Case("refuses_early_and_drains", [b"HTTP/1.1 401 Unauthorized\r\n" + EMPTY, 0.2, READ], "401", body=LARGE),
 
@@ -168,7 +170,8 @@ CASES = [
     Case("tls_accepts_then_reads_and_closes", [OK + CLOSING + EMPTY, 0.2, READ, CLOSE], tls={}, body=LARGE),
     Case("tls_updates_keys", [UPDATE_KEYS, OK + TWO], tls={}),
     Case("tls_renegotiates", [RENEGOTIATE, OK + CLOSING + TWO, CLOSE], tls=TLS12),
-    Case("tls_needs_server_name", [OK + TWO], tls={}, url="https://localhost:{port}/", wants=lambda request: request.connection.server_name() == b"localhost"),
+    Case("tls_renegotiates_for_certificate", [RENEGOTIATE, NEED_CERTIFICATE, OK + CLOSING + TWO, CLOSE], tls=TLS12, server="mutual"),
+    Case("tls_needs_server_name", [OK + TWO], tls={}, url="https://LocalHost:{port}/", wants=lambda request: request.connection.server_name() == b"localhost"),
     Case("tls_refuses_address_as_server_name", [OK + TWO], tls={}, wants=lambda request: not request.connection.server_name()),
     Case("tls_invites_client_certificate", [OK + CLOSING + TWO, CLOSE], tls={"VerifyMode": "Request"}),
     Case("tls_aborts_resumed_sessions", [OK + CLOSING + TWO, CLOSE], tls={"VerifyMode": "Request", "no_session_context": True}),
@@ -176,6 +179,8 @@ CASES = [
     Case("tls_ignores_resumed_session", [OK + CLOSING + TWO, CLOSE], tls={}, ignored_connection=2, deadline=60),
     Case("tls_demands_missing_certificate", [], "error", tls={"VerifyMode": "Require"}),
     Case("tls_demands_certificate", [OK + CLOSING + TWO, CLOSE], tls={"VerifyMode": "Require", "no_session_context": True}, server="mutual"),
+    Case("tls_asks_for_certificate_during_upload", [0.1, ASK_CERTIFICATE, READ, OK + TWO], tls={}, server="mutual", body=LARGE),
+    Case("tls_host_name_too_long", [OK + TWO], "error", tls={}, url="https://" + ("a" * 60 + ".") * 5 + "localhost:{port}/"),
     Case("tls_asks_for_certificate_later", [ASK_CERTIFICATE, NEED_CERTIFICATE, OK + CLOSING + TWO, CLOSE], tls={}, server="mutual"),
 
     # Certificates

@@ -136,7 +136,9 @@ class Connection:
             return self._tls("SSL_do_handshake")
         OpenSsl.call("SSL_set_verify", self.tls, 1, None)
         if step is RENEGOTIATE:
-            self._tls("SSL_set_session_id_context", b"second", 6)
+            # As in Node.js, a ticket could resume the first session, but the server's cache cannot.
+            session = OpenSsl.call("SSL_get_session", self.tls, returns=ctypes.c_void_p)
+            OpenSsl.call("SSL_CTX_remove_session", OpenSsl.call("SSL_get_SSL_CTX", self.tls, returns=ctypes.c_void_p), session)
         self._tls("SSL_renegotiate" if step is RENEGOTIATE else "SSL_verify_client_post_handshake")
         self._tls("SSL_do_handshake")
         OpenSsl.call("SSL_ctrl", self.tls, 78, ctypes.c_long(4), None)  # no automatic retry: the read returns after the handshake

@@ -2,6 +2,8 @@
 """A TLS server's context on libssl, because the module `ssl` can neither renegotiate nor leave out the context of sessions."""
 
 import ctypes
+import pathlib
+from typing import Any
 
 
 class OpenSsl:
@@ -11,13 +13,13 @@ class OpenSsl:
     choose_protocol = ctypes.CFUNCTYPE(ctypes.c_int, *[ctypes.c_void_p] * 4, ctypes.c_uint, ctypes.c_void_p)
 
     @classmethod
-    def call(cls, name, *arguments, returns=ctypes.c_int):
+    def call(cls, name: str, *arguments: object, returns: Any = ctypes.c_int) -> Any:
         function = cls.library[name]
         function.restype = returns
         result = function(*arguments)
         return ctypes.c_void_p(result) if returns is ctypes.c_void_p else result
 
-    def __init__(self, folder, settings):
+    def __init__(self, folder: pathlib.Path, settings: dict[str, Any]) -> None:
         settings = dict(settings)
         chain, protocols, lacks_context = settings.pop("chain", "good"), settings.pop("alpn", ()), settings.pop("no_session_context", False)
         self.context = self.call("SSL_CTX_new", self.call("TLS_server_method", returns=ctypes.c_void_p), returns=ctypes.c_void_p)
@@ -31,7 +33,7 @@ class OpenSsl:
         if not lacks_context:
             self.call("SSL_CTX_set_session_id_context", self.context, b"receiver", 8)
 
-        def choose(_tls, chosen, size, offer, offer_size, _):
+        def choose(_tls: int, chosen: int, size: int, offer: int, offer_size: int, _: int) -> int:
             for protocol in protocols:
                 if (at := ctypes.string_at(offer, offer_size).find(bytes([len(protocol)]) + protocol)) >= 0:
                     ctypes.c_void_p.from_address(chosen).value = offer + at + 1

@@ -40,7 +40,8 @@ ResponseField TakeField(std::string_view* fields) {
 
 bool ListsToken(std::string_view list, std::string_view token) {
   while (!list.empty()) {
-    if (IsSameHeader(Trimmed(TakeUntil(',', &list)), token)) return true;
+    std::string_view item = TakeUntil(',', &list);
+    if (IsSameHeader(Trimmed(TakeUntil(';', &item)), token)) return true;
   }
   return false;
 }
