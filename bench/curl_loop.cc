@@ -89,8 +89,8 @@ class Loop {
     fmt::print(
         "in_flight={} requests={} bad={} rate={:.0f}/s cpu={:.2f}us/request "
         "p50={}us p99={}us p99.9={}us\n",
-        settings_.in_flight, latencies_us_.size(), bad_, count / seconds,
-        cpu_seconds * 1e6 / count, at(0.5), at(0.99), at(0.999));
+        settings_.in_flight, latencies_us_.size(), bad_, count / seconds, cpu_seconds * 1e6 / count,
+        at(0.5), at(0.99), at(0.999));
   }
 
  private:

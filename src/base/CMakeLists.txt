@@ -13,7 +13,7 @@ target_include_directories(sluice_base SYSTEM PRIVATE "${SLUICE_BOOST_INCLUDE}")
 # Apart, since most of what uses base needs no OpenSSL.
 find_package(OpenSSL REQUIRED GLOBAL)
 sluice_library(sluice_rs256 SOURCES rs256.cc DEPS sluice_base OpenSSL::Crypto)
-sluice_library(sluice_hmac SOURCES aws_signature.cc hmac.cc sha256.cc DEPS sluice_base OpenSSL::Crypto)
+sluice_library(sluice_hmac SOURCES aws_signature.cc hmac.cc sha256.cc text_digest.cc DEPS sluice_base OpenSSL::Crypto)
 sluice_package_libraries(sluice_base sluice_hmac sluice_rs256)
 sluice_package_headers("${PROJECT_SOURCE_DIR}/include")
 

@@ -10,8 +10,10 @@ namespace sluice::config {
 struct Declared {
   /// The declared settings as text, so that a cluster notices when they change.
   std::string source;
-  /// An existing resource keeps its settings and its state.
-  bool only_creates = false;
+  /// A cluster has applied this very text. That counts if the record of its settings is missing.
+  bool was_applied = false;
+  /// The entry has left the file since this node read it, so its resource is not created again.
+  bool is_withdrawn = false;
 };
 
 }  // namespace sluice::config

@@ -18,15 +18,15 @@
 #include "base/sluice_headers.h"
 #include "base/value_text.h"
 #include "config/config.h"
-#include "config/engine_call.h"
-#include "config/queue_apply.h"
+#include "config/testing/applied_file.h"
 #include "core/tasks/commands/sign_header.h"
 #include "core/tasks/flows/queue_options.h"
-#include "front/tasks/testing/machine_engine.h"
 
 namespace sluice::config::header_options_test {
 namespace {
 
+using fixture::ChangesOf;
+using fixture::RefusalsOf;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::EndsWith;
@@ -179,93 +179,97 @@ TEST(HeaderOptions, AnUnknownHeaderOfAQueueOrJobInTheFileIsNoted) {
                                  HasSubstr("f.yaml:5:3: Sluice-Signature is not")));
 }
 
-TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
-  front::testing::MachineEngine engine;
-  const auto apply = [&engine](std::string_view keys) {
-    const ApplyReport report = ApplyQueues(Entry(keys).value(), engine);
-    EXPECT_THAT(report.failures, IsEmpty());
-    return report.changes;
-  };
-  const auto stored = [&engine] {
-    const engine::Reply reply =
-        Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
-    return Lines(std::get<core::Queue>(*reply).config.targets.http().headers);
-  };
+std::vector<std::string> StoredLines(fixture::AppliedFile& file) {
+  return Lines(file.Stored(QueueName::Parse(kHooks).value()).config.targets.http().headers);
+}
+
+void SetHeadersByHand(fixture::AppliedFile& file, std::vector<core::Header> headers) {
+  core::TargetPatch targets;
+  targets.headers = std::move(headers);
+  const core::QueuePatch patch{.targets = std::make_shared<const core::TargetPatch>(targets)};
+  ASSERT_EQ(file.Send(engine::UpdateQueue{QueueName::Parse(kHooks).value(), patch}).status(),
+            Status());
+}
+
+TEST(HeaderOptions, EachOptionAndEachHeaderIsASettingOfItsOwn) {
+  fixture::AppliedFile file;
   const std::string first =
       "  history: full\n  flowControl: {rate: 5/s}\n"
       "  http_target: {header_overrides: [{header: {key: X-A, value: b}}]}";
-  apply(first);
-  EXPECT_THAT(stored(),
+  file.Apply(Entry(first).value());
+  EXPECT_THAT(StoredLines(file),
               ElementsAre("X-A: b", "Sluice-Flow-Control: rate=5/s", "Sluice-Queue: history=full"));
-  EXPECT_THAT(apply(first), IsEmpty());
+  EXPECT_THAT(ChangesOf(file.Apply(Entry(first).value())), IsEmpty());
 
+  SetHeadersByHand(file, {{"X-A", "b"},
+                          {"X-B", "c"},
+                          {"Sluice-Flow-Control", "rate=5/s"},
+                          {"Sluice-Queue", "history=full jitter"}});
   const std::string second = "  dispatch_deadline: 30s\n  flow_control: {rate: default}";
-  const std::vector<QueueChange> changes = apply(second);
-  ASSERT_EQ(changes.size(), 1u);
-  EXPECT_THAT(changes[0].details,
-              ElementsAre("dispatch_deadline unset -> 30s", "flow_control.rate 5/s -> unset"));
-  EXPECT_THAT(stored(), ElementsAre("X-A: b", "Sluice-Queue: history=full deadline=30s"));
-  EXPECT_THAT(apply(second), IsEmpty());
+  EXPECT_THAT(ChangesOf(file.Apply(Entry(second).value())),
+              ElementsAre("dispatch_deadline unset -> 30s", "flow_control.rate 5/s -> unset",
+                          "history full -> unset", "http_target.headers.x-a (hidden) -> unset"));
+  EXPECT_THAT(StoredLines(file), ElementsAre("X-B: c", "Sluice-Queue: jitter deadline=30s"));
+  EXPECT_THAT(ChangesOf(file.Apply(Entry(second).value())), IsEmpty());
 }
 
 TEST(HeaderOptions, AnEntryWithATargetKeepsTheSettingsThatItDoesNotName) {
   const struct : core::SecretDirectory {
     bool Has(std::string_view name, std::string_view) const override { return name == "hooks"; }
   } secrets{};
-  front::testing::MachineEngine engine({.signing_secrets = &secrets});
-  const auto apply = [&engine](const std::string& keys) {
-    EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).failures, IsEmpty());
-    EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).changes, IsEmpty());
-    const engine::Reply reply =
-        Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
-    return Lines(std::get<core::Queue>(*reply).config.targets.http().headers);
+  fixture::AppliedFile file({.signing_secrets = &secrets});
+  const auto apply = [&file](const std::string& keys) {
+    EXPECT_THAT(RefusalsOf(file.Apply(Entry(keys).value())), IsEmpty());
+    EXPECT_THAT(ChangesOf(file.Apply(Entry(keys).value())), IsEmpty());
+    return StoredLines(file);
   };
-  apply(
-      "  sign: hooks\n  history: full\n  flow_control: {ordered: true}\n"
-      "  http_target: {header_overrides: [{header: {key: X-A, value: b}}]}");
+  apply("");
+  SetHeadersByHand(file, {{"Sluice-Flow-Control", "ordered"}, {"Sluice-Sign", "hooks"}});
   EXPECT_THAT(apply("  http_target: {uri_override: {host: shop.example}}"),
-              ElementsAre("Sluice-Flow-Control: ordered", "Sluice-Queue: history=full",
-                          "Sluice-Sign: hooks"));
+              ElementsAre("Sluice-Flow-Control: ordered", "Sluice-Sign: hooks"));
   EXPECT_THAT(
       apply("  sign: ''\n"
             "  http_target: {header_overrides: [{header: {key: sluice-queue, value: jitter}}]}"),
-      ElementsAre("sluice-queue: jitter", "Sluice-Flow-Control: ordered"));
+      ElementsAre("Sluice-Flow-Control: ordered", "Sluice-Queue: jitter"));
 }
 
-TEST(HeaderOptions, OrderReplacesAConcurrencyThatTheEntryDoesNotName) {
+TEST(HeaderOptions, OnlyAConcurrencyFromAPresetGivesWayToOrder) {
   for (const std::string target : {"", "\n  http_target: {uri_override: {host: shop.example}}"}) {
     SCOPED_TRACE(target);
-    front::testing::MachineEngine engine;
+    fixture::AppliedFile file;
     const auto apply = [&](const std::string& keys) {
-      return ApplyQueues(Entry(keys + target).value(), engine).failures;
-    };
-    const auto stored = [&engine] {
-      const engine::Reply reply =
-          Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
-      return Lines(std::get<core::Queue>(*reply).config.targets.http().headers).at(0);
+      return RefusalsOf(file.Apply(Entry(keys + target).value()));
     };
     EXPECT_THAT(apply("  flow_control: {rate: 5/s, concurrency: 4}"), IsEmpty());
     EXPECT_THAT(apply("  flow_control: {ordered: true}"), IsEmpty());
-    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s ordered");
+    EXPECT_EQ(StoredLines(file).at(0), "Sluice-Flow-Control: ordered");
+    EXPECT_THAT(apply(""), IsEmpty());
+    SetHeadersByHand(file, {{"Sluice-Flow-Control", "ordered"}});
     EXPECT_THAT(apply("  preset: webhooks"), IsEmpty());
-    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s ordered");
+    EXPECT_EQ(StoredLines(file).at(0), "Sluice-Flow-Control: ordered");
 
     // Only an entry that says so turns the order off.
     EXPECT_THAT(apply("  flowControl: {concurrency: 4}"),
                 ElementsAre(HasSubstr("ordered cannot be combined")));
     EXPECT_THAT(apply("  flow_control: {concurrency: 4, ordered: false}"), IsEmpty());
-    EXPECT_EQ(stored(), "Sluice-Flow-Control: rate=5/s concurrency=4");
+    EXPECT_EQ(StoredLines(file).at(0), "Sluice-Flow-Control: concurrency=4");
   }
+}
+
+TEST(HeaderOptions, AnInvalidHeaderIsAMistakeInTheFile) {
+  const Config config =
+      Entry("  http_target: {header_overrides: [{header: {key: Sluice-Key, value: a}}]}").value();
+  EXPECT_THAT(std::string(Message(CheckQueues(config, {}))),
+              AllOf(HasSubstr("f.yaml:2:3: "), HasSubstr("are headers of a task")));
+  EXPECT_EQ(CheckQueues(config, {}, /*is_strict=*/true), Status());
 }
 
 /// Applies an entry to an empty engine, and returns the retry settings and headers of its queue.
 std::vector<std::string> SettingsOfNewQueue(const std::string& keys) {
-  front::testing::MachineEngine engine;
-  EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).failures, IsEmpty());
-  EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).changes, IsEmpty());
-  const engine::Reply reply =
-      Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
-  const core::QueueConfig& config = std::get<core::Queue>(*reply).config;
+  fixture::AppliedFile file;
+  EXPECT_THAT(RefusalsOf(file.Apply(Entry(keys).value())), IsEmpty());
+  EXPECT_THAT(ChangesOf(file.Apply(Entry(keys).value())), IsEmpty());
+  const core::QueueConfig config = file.Stored(QueueName::Parse(kHooks).value()).config;
   std::vector<std::string> lines = Lines(config.targets.http().headers);
   lines.push_back(fmt::format("{} attempts, {} to {}", config.retry.max_attempts,
                               DurationText(config.retry.min_backoff),

@@ -7,11 +7,13 @@
 #include <string>
 
 #include "config/config.h"
-#include "front/pubsub/testing/message_engine.h"
+#include "config/testing/applied_file.h"
 
 namespace sluice::config {
 namespace {
 
+using fixture::ChangesOf;
+using fixture::RefusalsOf;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
@@ -41,22 +43,21 @@ subscriptions:
 )";
 
 TEST(MessagingDeclarations, AnUnchangedFileChangesNothing) {
-  front::testing::MessageEngine engine;
-  EXPECT_EQ(ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine).created.size(),
-            4u);
+  fixture::AppliedFile file;
+  EXPECT_EQ(ChangesOf(file.Apply(ParseConfig(kDeclared, "f").value())).size(), 4u);
+  const DeclaredRecord first = file.record;
   // Equal labels may be serialized in a different order each time.
   for (int reload = 0; reload < 50; ++reload) {
-    const MessagingReport report =
-        ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine);
-    EXPECT_THAT(report.updated, IsEmpty());
-    EXPECT_THAT(report.failures, IsEmpty());
-    EXPECT_EQ(report.unchanged, 4u);
+    file.record = {};
+    const Plan plan = file.Apply(ParseConfig(kDeclared, "f").value());
+    EXPECT_EQ(fixture::NamesOf(plan, PlanStep::Action::kNone).size(), 4u);
+    EXPECT_EQ(file.record, first);
   }
 }
 
 // The API cannot distinguish zero from an unset field.
 TEST(MessagingDeclarations, ZeroMeansTheDefaultAsInTheApi) {
-  front::testing::MessageEngine engine;
+  fixture::AppliedFile file;
   for (const std::string_view nothing : {" 0", ""}) {
     const std::string text = fmt::format(
         "topics:\n- name: projects/p/topics/top\n- name: projects/p/topics/dead\nsubscriptions:\n"
@@ -70,20 +71,18 @@ TEST(MessagingDeclarations, ZeroMeansTheDefaultAsInTheApi) {
     const core::SubscriptionConfig& sub = config->messaging.subscriptions.at(0).config;
     EXPECT_EQ(sub.ack_deadline_seconds, 10);
     EXPECT_EQ(sub.dead_letters->delivery_attempts_max, 5);
-    ApplyMessaging(config->messaging, engine);
-    const MessagingReport again = ApplyMessaging(config->messaging, engine);
-    EXPECT_EQ(again.unchanged, 3u);
-    EXPECT_THAT(again.updated, IsEmpty());
+    EXPECT_THAT(RefusalsOf(file.Apply(*config)), IsEmpty());
+    EXPECT_THAT(ChangesOf(file.Apply(*config)), IsEmpty());
   }
 }
 
 TEST(MessagingDeclarations, AChangedLabelIsAChange) {
-  front::testing::MessageEngine engine;
-  ApplyMessaging(ParseConfig(kDeclared, "f").value().messaging, engine);
+  fixture::AppliedFile file;
+  file.Apply(ParseConfig(kDeclared, "f").value());
   std::string changed(kDeclared);
   changed.replace(changed.find("gold"), 4, "iron");
-  EXPECT_THAT(ApplyMessaging(ParseConfig(changed, "f").value().messaging, engine).updated,
-              ::testing::ElementsAre("projects/p/topics/orders"));
+  EXPECT_THAT(ChangesOf(file.Apply(ParseConfig(changed, "f").value())),
+              ::testing::ElementsAre("labels.tier \"gold\" -> \"iron\""));
 }
 
 TEST(MessagingDeclarations, EachPhaseIsCompleteBeforeTheNextWhateverItsSize) {
@@ -100,14 +99,12 @@ TEST(MessagingDeclarations, EachPhaseIsCompleteBeforeTheNextWhateverItsSize) {
     }
     subscriptions += "}\n";
   }
-  front::testing::MessageEngine engine;
-  engine.world().DisableChecks();
-  const MessagingReport report =
-      ApplyMessaging(ParseConfig(topics + subscriptions, "f").value().messaging, engine);
-  EXPECT_THAT(report.failures, IsEmpty());
-  ASSERT_EQ(report.created.size(), 2 * kCount);
-  EXPECT_EQ(report.created[kCount], fmt::format("projects/p/subscriptions/sub{}", kCount));
-  EXPECT_THAT(engine.world().effects().unread_dead_letters, IsEmpty());
+  fixture::AppliedFile file;
+  const Plan plan = file.Apply(ParseConfig(topics + subscriptions, "f").value());
+  const std::vector<std::string> created = fixture::NamesOf(plan, PlanStep::Action::kCreate);
+  ASSERT_EQ(created.size(), 2 * kCount);
+  // The subscription that keeps the dead letters is the first one.
+  EXPECT_EQ(created[kCount], fmt::format("projects/p/subscriptions/sub{}", kCount));
 }
 
 std::string MistakesOf(std::string_view subscription) {

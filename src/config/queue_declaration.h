@@ -18,13 +18,11 @@
 
 namespace sluice::config {
 
-/// Settings that are not declared are not managed: an existing queue keeps its value, a new one
-/// gets the service's default.
 struct QueueDeclaration {
   QueueName name;
   FilePosition position;
   core::QueuePatch settings;
-  /// They change the header overrides of `settings`, or else those that the queue has.
+  /// They are stored as header overrides, beside those of `settings`.
   HeaderOptionValues options;
   std::optional<core::QueueState> state;  // kRunning or kPaused
   /// Where the value of each declared setting is, by the setting's key.

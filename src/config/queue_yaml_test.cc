@@ -12,14 +12,14 @@
 
 #include "base/text_encoding.h"
 #include "config/config.h"
-#include "config/engine_call.h"
-#include "config/queue_apply.h"
+#include "config/plan/plan_text.h"
 #include "config/short_declarations.h"
-#include "front/tasks/testing/machine_engine.h"
+#include "config/testing/applied_file.h"
 
 namespace sluice::config::queue_yaml_test {
 namespace {
 
+using fixture::ChangesOf;
 using ::testing::AllOf;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
@@ -73,32 +73,28 @@ class QueueYamlTest : public ::testing::Test {
     return limits;
   }
 
-  ApplyReport Apply(std::string_view text) {
+  Plan Apply(std::string_view text) {
     const StatusOr<Config> config = ParseConfig(text, "q.yaml");
     EXPECT_TRUE(config.ok()) << config.status();
     if (!config.ok()) return {};
     EXPECT_EQ(CheckQueues(*config, Limits()), Status());
-    ApplyReport report = ApplyQueues(*config, engine_);
-    EXPECT_THAT(report.failures, IsEmpty());
-    return report;
+    Plan plan = file_.Apply(*config);
+    EXPECT_THAT(fixture::RefusalsOf(plan), IsEmpty());
+    return plan;
   }
-  engine::Reply Send(engine::Command command) {
-    return Call(engine_, std::move(command), absl::Seconds(5));
-  }
-  core::Queue Stored(std::string_view id) {
-    return std::get<core::Queue>(Send(engine::GetQueue{Named(id)}).value());
-  }
+  engine::Reply Send(engine::Command command) { return file_.Send(std::move(command)); }
+  core::Queue Stored(std::string_view id) { return file_.Stored(Named(id)); }
   /// Applies a queue with these lines.
   core::Queue Mail(std::string_view lines) {
     Apply(fmt::format("queue:\n- name: mail\n  {}\n", lines));
     return Stored("mail");
   }
 
-  front::testing::MachineEngine engine_{Limits()};
+  fixture::AppliedFile file_{Limits()};
 };
 
 TEST_F(QueueYamlTest, EveryKeyHasItsMeaningInAppEngine) {
-  EXPECT_EQ(Summary(Apply(kEveryKey)), "2 created, 0 updated, 0 unchanged");
+  EXPECT_EQ(QueueSummary(Apply(kEveryKey)), "2 created, 0 updated, 0 unchanged");
   const core::QueueConfig mail = Stored("mail").config;
   EXPECT_EQ(mail.rate, (core::RateLimits{1.5, 40, 10}));
   EXPECT_EQ(mail.retry, (core::RetryConfig{8, absl::Hours(36), absl::Milliseconds(500),
@@ -106,7 +102,7 @@ TEST_F(QueueYamlTest, EveryKeyHasItsMeaningInAppEngine) {
   EXPECT_EQ(mail.targets.app_engine().service, "worker");
   EXPECT_EQ(mail.targets.app_engine().version, "v2");
   EXPECT_TRUE(absl::IsNotFound(Send(engine::GetQueue{Named("leased")}).status()));
-  EXPECT_THAT(Apply(kEveryKey).changes, IsEmpty());
+  EXPECT_THAT(ChangesOf(Apply(kEveryKey)), IsEmpty());
 }
 
 TEST_F(QueueYamlTest, WhatHasNoEffectGetsOneWarning) {
@@ -164,23 +160,36 @@ TEST_F(QueueYamlTest, RatesHaveEveryUnit) {
   }
 }
 
-TEST_F(QueueYamlTest, ARateOfZeroPausesAndAnotherResumesOnlyOnRequest) {
+TEST_F(QueueYamlTest, ARateOfZeroPausesUntilItIsEdited) {
   for (const std::string_view zero : {"rate: 0/s", "rate: 0", "rate: 0.0/d"}) {
+    EXPECT_EQ(Mail("rate: 1/s").state, core::QueueState::kRunning);
     EXPECT_EQ(Mail(zero).state, core::QueueState::kPaused) << zero;
-    EXPECT_EQ(Mail("rate: 1/s").state, core::QueueState::kPaused);
-    EXPECT_EQ(Mail("rate: 1/s\nresume_paused_queues: False").state, core::QueueState::kPaused);
-    EXPECT_EQ(Mail("rate: 1/s\nresume_paused_queues: true").state, core::QueueState::kRunning);
+    EXPECT_EQ(Stored("mail").config.rate.max_dispatches_per_second, 1);
   }
+}
+
+TEST_F(QueueYamlTest, APauseByHandEndsOnlyOnRequest) {
+  Mail("rate: 1/s");
+  ASSERT_TRUE(Send(engine::PauseQueue{Named("mail")}).ok());
+  EXPECT_EQ(Mail("rate: 2/s").state, core::QueueState::kPaused);
+  EXPECT_EQ(Mail("rate: 2/s\nresume_paused_queues: False").state, core::QueueState::kPaused);
+  constexpr std::string_view kResuming =
+      "queue: [{name: mail, rate: 2/s}]\nresume_paused_queues: true";
+  EXPECT_THAT(ChangesOf(Apply(kResuming)), ElementsAre("state PAUSED -> RUNNING"));
+  ASSERT_TRUE(Send(engine::PauseQueue{Named("mail")}).ok());
+  EXPECT_THAT(ChangesOf(Apply(kResuming)), IsEmpty());
+  EXPECT_THAT(ChangesOf(file_.Apply(ParseConfig(kResuming, "q.yaml").value(), /*is_reload=*/true)),
+              ElementsAre("state PAUSED -> RUNNING"));
 }
 
 TEST_F(QueueYamlTest, TheQueueDefaultIsCreatedButChangedOnlyIfItIsDeclared) {
   Apply("queue:\n");
   EXPECT_EQ(Stored("default").config.rate, (core::RateLimits{5, 5, 1000}));
-  EXPECT_EQ(Summary(Apply("queue: [{name: default, rate: 1/s}]")),
+  EXPECT_EQ(QueueSummary(Apply("queue: [{name: default, rate: 1/s}]")),
             "0 created, 1 updated, 0 unchanged");
-  EXPECT_THAT(Apply("queue:\n").changes, IsEmpty());
+  EXPECT_THAT(ChangesOf(Apply("queue:\n")), IsEmpty());
   ASSERT_TRUE(Send(engine::DeleteQueue{Named("default")}).ok());
-  EXPECT_THAT(Apply("queue:\n").changes, IsEmpty()) << "a reserved name does not stop the start";
+  EXPECT_THAT(ChangesOf(Apply("queue:\n")), IsEmpty()) << "a reserved name does not stop the start";
 }
 
 TEST_F(QueueYamlTest, AFlagMayDeclareTheQueueDefault) {
@@ -238,7 +247,8 @@ TEST_F(QueueYamlTest, FilesAsEditorsSaveThemDeclareTheSame) {
         with("\n", "\t\n"), with("\n", "\n\n"), with("\n", " # note\n"), with(": ", ":\t"),
         with("pull", "PULL"), with("90/m", "'90/m'"), with("40", "\"40\""),
         "---\n" + clean + "...\n", clean + "---\n"}) {
-    EXPECT_EQ(Summary(Apply(*TextFileToUtf8(text))), "0 created, 0 updated, 2 unchanged") << text;
+    EXPECT_EQ(QueueSummary(Apply(*TextFileToUtf8(text))), "0 created, 0 updated, 2 unchanged")
+        << text;
   }
 }
 

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/resource_yaml.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_replace.h>
 #include <google/protobuf/descriptor.h>
 
+#include <algorithm>
 #include <set>
 #include <string_view>
 #include <vector>
 
+#include "base/text_encoding.h"
 #include "base/value_text.h"
 #include "config/key_text.h"
 #include "front/json/message_json.h"
@@ -41,6 +46,34 @@ std::string SuggestionFor(const Descriptor& type, const std::string& key) {
   }
   const std::string_view nearest = NearestKey(key, {names.begin(), names.end()});
   return nearest.empty() ? "" : fmt::format("; did you mean {}?", nearest);
+}
+
+bool IsReadableText(std::string_view bytes) {
+  const auto is_control = [](unsigned char c) {
+    return absl::ascii_iscntrl(c) && c != '\t' && c != '\n' && c != '\r';
+  };
+  return !FirstInvalidUtf8Line(bytes) && std::ranges::none_of(bytes, is_control);
+}
+
+/// Returns the base64 of a field of bytes, without white space. Many plain words are valid base64,
+/// so without the tag !!binary, the value must be exactly what an encoder makes of some text.
+StatusOr<std::string> ReadBase64(const YAML::Node& node) {
+  constexpr std::size_t kShownBytesMax = 150;
+  const std::string& text = node.Scalar();
+  std::string encoded = text;
+  std::erase_if(encoded, absl::ascii_isspace);
+  const std::string standard = absl::StrReplaceAll(encoded, {{"-", "+"}, {"_", "/"}});
+  std::string bytes;
+  const bool is_base64 = absl::Base64Unescape(standard, &bytes);
+  if (is_base64 && (node.Tag() == "tag:yaml.org,2002:binary" ||
+                    (absl::Base64Escape(bytes) == standard && IsReadableText(bytes)))) {
+    return encoded;
+  }
+  return InvalidArgument(
+      "must be in base64; to send the text that you wrote, {}{}",
+      text.size() > kShownBytesMax ? "encode it with `base64 -w0`"
+                                   : "write " + absl::Base64Escape(text),
+      is_base64 ? ". If the value is already base64, write the tag !!binary before it" : "");
 }
 
 }  // namespace
@@ -146,6 +179,10 @@ Json ResourceYaml::ReadScalar(const std::string& text, const YAML::Node& node, c
     return absl::SimpleAtob(text, &value)
                ? Json(value)
                : refuse(fmt::format("\"{}\" is not true or false", text));
+  }
+  if (field.type() == Field::TYPE_BYTES) {
+    const StatusOr<std::string> encoded = ReadBase64(node);
+    return encoded.ok() ? Json(*encoded) : refuse(Message(encoded.status()));
   }
   if (field.type() == Field::TYPE_MESSAGE &&
       field.message_type()->full_name() == "google.protobuf.Duration") {

@@ -88,14 +88,14 @@ Status CheckShards(const Config& config, const ServerOptions& options) {
 }
 
 Config DeclaredFor(const shards::ShardState& state, Config config) {
-  const auto is_foreign = [&state](const auto& each) {
-    return !state.Serves(each.name.ToString());
-  };
-  std::erase_if(config.queues, is_foreign);
-  std::erase_if(config.messaging.schemas, is_foreign);
-  std::erase_if(config.messaging.topics, is_foreign);
-  std::erase_if(config.messaging.subscriptions, is_foreign);
-  std::erase_if(config.jobs.list, is_foreign);
+  ForEachKind(config, [&](auto& list) {
+    std::erase_if(list, [&](const auto& each) {
+      std::string name = each.name.ToString();
+      if (state.Serves(name)) return false;
+      config.foreign_names.insert(std::move(name));
+      return true;
+    });
+  });
   return config;
 }
 

@@ -14,7 +14,7 @@ sluice_library(sluice_engine
     records/history_records.cc records/id_blocks.cc
     records/job_records.cc records/key_records.cc records/message_records.cc records/task_records.cc
     recovery/backup.cc recovery/flow_repair.cc recovery/message_repair.cc recovery/recovery.cc recovery/repair.cc
-    recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc recovery/verification.cc
+    recovery/resource_copy.cc recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc recovery/verification.cc
     space/compactor.cc space/disk_space.cc space/eraser.cc space/message_census.cc space/space_holders.cc
     threads/committer.cc threads/end_process.cc threads/frame_pacer.cc threads/housekeeper.cc threads/inbox.cc
     threads/lane_thread.cc threads/threaded_engine.cc threads/watchdog.cc

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/growing_log.h"
+
 namespace sluice::log {
 
 Recovery::Recovery(env::FileSystem& fs, std::string dir, const Options& options, Position applied,
@@ -23,14 +25,32 @@ StatusOr<RecoveredLog> Recovery::Run(const FrameVisitor& replay) {
     }
     return RecoveredLog{.log_id = options_.new_log_id};
   }
-  for (Found& found : found_) SLUICE_RETURN_IF_ERROR(CheckHeader(found));
-  report_->segments = found_.size();
-  while (start_ + 1 < found_.size() && found_[start_ + 1].number <= SegmentOf(applied_)) ++start_;
-  SLUICE_RETURN_IF_ERROR(CheckOlderSegments());
-  SLUICE_RETURN_IF_ERROR(Scan());
+  SLUICE_RETURN_IF_ERROR(CheckSegments());
+  SLUICE_RETURN_IF_ERROR(Scan(/*is_growing=*/false));
   SLUICE_RETURN_IF_ERROR(Repair());
   SLUICE_RETURN_IF_ERROR(Replay(replay));
   return Finish();
+}
+
+Status Recovery::ReadGrowing(const FrameVisitor& visit) {
+  SLUICE_RETURN_IF_ERROR(ListSegments());
+  if (found_.empty()) return {};
+  SLUICE_RETURN_IF_ERROR(CheckSegments());
+  SLUICE_RETURN_IF_ERROR(Scan(/*is_growing=*/true));
+  return Replay(visit);
+}
+
+Status ReadGrowingLog(env::FileSystem& fs, const std::string& dir, const Options& options,
+                      Position applied, const FrameVisitor& visit) {
+  RecoveryReport report;
+  return Recovery(fs, dir, options, applied, &report).ReadGrowing(visit);
+}
+
+Status Recovery::CheckSegments() {
+  for (Found& found : found_) SLUICE_RETURN_IF_ERROR(CheckHeader(found));
+  report_->segments = found_.size();
+  while (start_ + 1 < found_.size() && found_[start_ + 1].number <= SegmentOf(applied_)) ++start_;
+  return CheckOlderSegments();
 }
 
 Status Recovery::ListSegments() {

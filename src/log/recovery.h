@@ -67,6 +67,8 @@ class Recovery {
 
   /// Errors: as Log::Open.
   StatusOr<RecoveredLog> Run(const FrameVisitor& replay);
+  /// Does the work of ReadGrowingLog, instead of Run.
+  Status ReadGrowing(const FrameVisitor& visit);
 
  private:
   struct Found {
@@ -108,11 +110,14 @@ class Recovery {
   // 1. Lists the files and checks their headers. (recovery.cc)
   Status ListSegments();
   Status CheckHeader(Found& found);
+  Status CheckSegments();
   Status CheckOlderSegments();
   StatusOr<bool> EndsInLostMark(std::size_t index);
 
   // 2. Reads the frames and finds damage. (recovery_scan.cc)
-  Status Scan();
+  /// In a growing log, a missing frame after the applied position is the end. A search for damage
+  /// would find the frames that the writer adds meanwhile.
+  Status Scan(bool is_growing);
   Status TakeFrame(const FoundFrame& frame);
   Status HandleGap(Location location, const FoundFrame& next, bool* is_cut);
   StatusOr<Location> LocationOfDamage(Location location, const FoundFrame& next);

@@ -7,7 +7,7 @@
 
 namespace sluice::log {
 
-Status Recovery::Scan() {
+Status Recovery::Scan(bool is_growing) {
   Location location{start_, kSegmentHeaderBytes};
   end_ = location;
   // Only segment 1 has no predecessor.
@@ -33,6 +33,7 @@ Status Recovery::Scan() {
       if (next.has_value() && next->header.previous != *last_) next.reset();
     }
     if (!next.has_value()) {
+      if (is_growing && PositionAt(location) > applied_) break;
       SLUICE_ASSIGN_OR_RETURN(next, FindNext(location));
       if (!next.has_value()) {
         SLUICE_RETURN_IF_ERROR(HandleEnd(location));

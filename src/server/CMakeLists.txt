@@ -22,7 +22,7 @@ sluice_library(sluice_server
     data_replacement.cc
     data_warnings.cc
     declarations.cc
-    declared_jobs.cc
+    declared_record.cc
     delivery_settings.cc
     descriptor_limit.cc
     engine_parts.cc
@@ -47,7 +47,7 @@ sluice_library(sluice_server
     shared_issuer.cc
     signing_file.cc
     start_check.cc
-    text_digest.cc
+    start_trial.cc
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
@@ -58,6 +58,6 @@ sluice_test(server_test
     backup/bucket_clients_test.cc backup/bucket_test.cc backup/choice_test.cc backup/folder_target_test.cc backup/generation_test.cc
     backup/held_engine_test.cc backup/manifest_test.cc backup/restore_at_start_test.cc backup/restore_test.cc
     backup/s3_address_test.cc backup/schedule_test.cc backup/takeover_test.cc
-    data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
+    data_directory_test.cc data_replacement_test.cc declared_histories_test.cc descriptor_limit_test.cc
     memory_engine_test.cc memory_plan_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim sluice_env_sync_watch sluice_http_target)

@@ -5,9 +5,9 @@
 #include <cstddef>
 #include <utility>
 
+#include "base/text_digest.h"
 #include "env/text_file.h"
 #include "server/http_fetch.h"
-#include "server/text_digest.h"
 
 namespace sluice::server {
 namespace {

@@ -137,7 +137,8 @@ class MemoryEngine::Generation {
   ~Generation() { gate_->Close(); }
 
   /// `previous`: null, or the one that this continues, after its StopForReset.
-  Status Start(engine::Options options, const Dependencies& shared, const Generation* previous,
+  Status Start(engine::Options options, const Dependencies& shared,
+               std::unique_ptr<store::Store> store, const Generation* previous,
                log::RecoveryReport* report) {
     options.has_disk = false;
     options.log.executor = nullptr;  // zeros in memory take no time, and no job outlives the files
@@ -145,7 +146,7 @@ class MemoryEngine::Generation {
     own.clock = shared.clock;
     own.files = &files_;
     own.log_dir = "log";
-    own.store = std::make_unique<store::ModelStore>();
+    own.store = store != nullptr ? std::move(store) : std::make_unique<store::ModelStore>();
     own.dispatcher = gate_.get();
     if (shared.push_dispatcher != nullptr) own.push_dispatcher = gate_.get();
     own.listener = shared.listener;
@@ -232,9 +233,11 @@ MemoryEngine::~MemoryEngine() {
 StatusOr<std::unique_ptr<MemoryEngine>> MemoryEngine::Create(const engine::Options& options,
                                                              Dependencies dependencies,
                                                              log::RecoveryReport* report) {
+  std::unique_ptr<store::Store> store = std::move(dependencies.store);
   std::unique_ptr<MemoryEngine> created(new MemoryEngine(options, std::move(dependencies)));
   auto first = std::make_unique<Generation>(created->dependencies_);
-  SLUICE_RETURN_IF_ERROR(first->Start(options, created->dependencies_, nullptr, report));
+  SLUICE_RETURN_IF_ERROR(
+      first->Start(options, created->dependencies_, std::move(store), nullptr, report));
   {
     const env::MutexLock lock(created->mutex_);
     created->current_ = std::move(first);
@@ -249,7 +252,7 @@ Status MemoryEngine::Reset(absl::FunctionRef<void(Engine&)> prepare) {
   old.StopForReset();
 
   auto other = std::make_unique<Generation>(dependencies_);
-  const Status started = other->Start(options_, dependencies_, &old, nullptr);
+  const Status started = other->Start(options_, dependencies_, nullptr, &old, nullptr);
   SLUICE_CHECK(started.ok(), Message(started));  // the first engine started with the same options
   if (is_dispatching_) other->inner().StartDispatch();
   prepare(other->inner());

@@ -29,7 +29,8 @@ namespace sluice::server {
 
 class MemoryEngine final : public engine::Engine {
  public:
-  /// Creates the engine with its own files and store in memory, so `dependencies` needs neither.
+  /// Creates the engine with its own files in memory. Its store is empty, unless `dependencies` has
+  /// one, which must not refer to a log.
   /// Errors: the same as Engine::Open.
   static StatusOr<std::unique_ptr<MemoryEngine>> Create(const engine::Options& options,
                                                         Dependencies dependencies,

@@ -17,7 +17,6 @@
 #include <variant>
 #include <vector>
 
-#include "config/queue_apply.h"
 #include "log/log.h"
 #include "server/failure.h"
 #include "server/part_list.h"
@@ -73,7 +72,7 @@ class Server {
   }
   [[nodiscard]] std::uint16_t port() const { return context_.port->port(); }
   [[nodiscard]] const log::RecoveryReport& recovery() const { return context_.recovery; }
-  [[nodiscard]] const config::ApplyReport& applied() const { return context_.applied; }
+  [[nodiscard]] const std::string& queue_summary() const { return context_.queue_summary; }
 
  private:
   Server(const Settings& settings, const Host& host) : context_(settings, host) {}

@@ -175,7 +175,8 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   if (settings.is_access_controlled()) settings.delivery.transfer.keeps_private_responses = true;
   SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
   SLUICE_RETURN_IF_ERROR(CheckDeclaredProjectIds(config, settings.options));
-  SLUICE_RETURN_IF_ERROR(config::CheckQueues(settings.config, settings.options.limits));
+  SLUICE_RETURN_IF_ERROR(
+      config::CheckQueues(settings.config, settings.options.limits, settings.options.strict));
   SLUICE_RETURN_IF_ERROR(config::CheckMessaging(settings.config.messaging, settings.options.pubsub,
                                                 Compatibility(settings.options.strict)));
   if (settings.is_access_controlled() && config.bindings.empty()) {

@@ -63,8 +63,7 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
     };
     const auto declare = [&context](const shards::ShardState& state, engine::Engine& engine) {
       const env::MutexLock lock(context.declarations_mutex);
-      ApplyChangedDeclarations(context, config::DeclaredFor(state, context.settings.config),
-                               engine);
+      ApplyDeclared(context, config::DeclaredFor(state, context.settings.config), engine);
     };
     context.shard =
         objects.Make<ShardMember>(identity->name, identity->list,

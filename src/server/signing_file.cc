@@ -3,8 +3,8 @@
 
 #include <utility>
 
+#include "base/text_digest.h"
 #include "env/text_file.h"
-#include "server/text_digest.h"
 
 namespace sluice::server {
 

@@ -81,7 +81,7 @@ std::optional<Time> NextSweepTime(const Context& context) {
 telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
   telemetry::UpkeepStats stats;
   stats.reload_failed = {
-      {"config", context.has_config_reload_failed},
+      {"config", context.has_config_reload_failed || context.has_refused_entries},
       {"tls", context.port->has_tls_failed()},
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};

@@ -10,7 +10,7 @@
 namespace sluice::store {
 
 inline int RoundsOr(int normal) {
-  const char* rounds = std::getenv("SLUICE_SOAK_ROUNDS");
+  const char* rounds = std::getenv("SLUICE_SOAK_ROUNDS");  // NOLINT(concurrency-mt-unsafe)
   return rounds == nullptr ? normal : std::max(1, std::atoi(rounds));
 }
 

@@ -175,8 +175,8 @@ class Secrets(CommandTest):
         self.serve("--log-level", "debug", "--config", declare("s3cret-1"))
         declare("s3cret-2")
         self.server.process.send_signal(signal.SIGHUP)
-        for change in "http_target.path", "http_target.query", "http_target.headers.X-Shop", "http_target.oidc_token.audience":
-            self.wait_for(f"{change} (hidden) -> (hidden)", "data.out")
+        for change in "{path: (hidden), query: (hidden)}", "http_target.headers.x-shop (hidden)", "audience: (hidden)}":
+            self.wait_for(f"{change} (changed)", "data.out")
         self.wait_for("https://hooks.test/... (changed)", "data.out")
         self.wait_for("(hidden) (changed)", "data.out")
         wait_until(lambda: re.search("resource_updated .*jobs/report", self.read("data.out")), SOON, self.server.output)

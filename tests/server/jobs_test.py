@@ -505,7 +505,7 @@ class Configuration(JobTest):
 
     def test_a_job_that_leaves_the_file_is_deleted_unless_it_is_paused_or_was_changed(self):
         def check():
-            return self.sluice("serve", "--check", *self.declare("stays"), "--data-dir", self.folder / "data").stderr
+            return self.sluice("serve", "--check", *self.declare("stays"), "--data-dir", self.folder / "data").stdout
 
         self.serve(*self.declare("gone", "paused", "stays", "changed"))
         self.create(name="own")
@@ -513,8 +513,7 @@ class Configuration(JobTest):
         self.serve(*self.declare("gone", "paused", "stays", "changed"))
         self.sluice("jobs", "update", "changed", "--description", "mine")
         self.server.stop()
-        self.assertEqual(re.findall(r"job_undeclared \S*/jobs/(\w+) .*(deletes it|still exists)", check()),
-                         [("changed", "still exists"), ("gone", "deletes it"), ("paused", "still exists")])
+        self.assertEqual(re.findall(r"(delete|keep) +\S*/jobs/(\w+)", check()), [("delete", "gone"), ("keep", "changed"), ("keep", "paused")])
         self.server = None
         self.serve(*self.declare("stays"))
         self.assertEqual({name: [each["reason"] for each in self.explain(name)["warnings"]] for name in self.states()},
@@ -524,11 +523,12 @@ class Configuration(JobTest):
         self.serve(*self.declare("stays"))
         self.assertEqual(self.explain("changed")["warnings"], [])
 
-    def test_no_job_is_deleted_for_an_empty_list(self):
+    def test_an_empty_list_deletes_the_last_job_but_a_missing_list_does_not(self):
         self.serve(*self.declare("a"))
-        self.serve(*self.declare())
+        self.serve()
         self.serve(*self.declare("b"))
-        self.assertEqual(list(self.states()), ["a", "b"])
+        self.serve(*self.declare())
+        self.assertEqual(list(self.states()), ["a"])
 
     def test_the_record_that_an_earlier_release_has_left_in_a_file_wins(self):
         self.serve(*self.declare("a", "b"))
@@ -537,7 +537,7 @@ class Configuration(JobTest):
         self.write("data/declared-jobs", f"damaged\n{micros} {PARENT}/jobs/a\nx {PARENT}/jobs/b\n")
         self.serve(*self.declare("c"))
         self.assertEqual(list(self.states()), ["b", "c"])
-        self.assertRegex(self.read("data/declared-jobs"), rf"^\d+ {PARENT}/jobs/c\n$")
+        self.assertRegex(self.read("data/declared-jobs"), rf"^\d+ {PARENT}/jobs/c\n0 settings\n= {PARENT}/jobs/c list=\d+ schedule=\d+ target=\d+\n$")
 
     def test_an_empty_record_of_an_earlier_release_also_reaches_the_backups(self):
         self.serve(*self.declare("a"))
@@ -598,13 +598,13 @@ class Configuration(JobTest):
         self.rename("a", "a-new")
         self.assertEqual(self.states(), {"a-new": "ENABLED"})
 
-    def test_the_check_announces_that_a_renamed_job_is_deleted_although_it_was_changed(self):
+    def test_the_check_announces_a_rename_although_the_job_was_changed(self):
         self.serve(*self.declare("a"))
-        self.sluice("jobs", "update", "a", "--description", "mine")
+        self.sluice("jobs", "update", "a", "--schedule", "0 7 * * *")
         self.server.stop()
         self.server = None
         checked = self.sluice("serve", "--check", *self.declare("a-new"), "--data-dir", self.folder / "data")
-        self.assertRegex(checked.stderr, r"job_undeclared \S*/jobs/a .*deletes it")
+        self.assertIn(f"> rename  {PARENT}/jobs/a to a-new", checked.stdout)
         self.serve(*self.declare("a-new"))
         self.assertEqual(self.states(), {"a-new": "ENABLED"})
 
@@ -625,14 +625,14 @@ class Configuration(JobTest):
             file = self.write("bad.yaml", f"jobs:\n- name: j\n  schedule: {schedule}\n")
             self.assertIn("put it in quotes", self.sluice("serve", "--check", "--config", file, code=2).stderr)
 
-    def test_a_declared_job_is_restored_but_stays_paused(self):
+    def test_a_declared_job_keeps_its_changes_at_a_restart_but_not_at_a_reset(self):
         file = self.write("c.yaml", "jobs: [{name: j, schedule: 0 3 * * *, pubsub_target: {topic_name: ticks, data: eA==}}]")
         self.assertIn("jobs: 1", self.sluice("serve", "--config", file, "--check").stdout)
         self.serve("--config", file)
         self.sluice("jobs", "update", "j", "--url", self.target.url)
         self.sluice("jobs", "pause", "j")
         self.serve("--config", file)
-        self.assertEqual((self.explain()["status"], self.explain()["topic"]), ("PAUSED", "projects/local/topics/ticks"))
+        self.assertEqual((self.explain()["status"], self.jobs()[0]["httpTarget"]["uri"].rstrip("/")), ("PAUSED", self.target.url.rstrip("/")))
         self.assertEqual(self.call("GET", "/admin/v1/whoami")["projects"], ["local"])
 
         self.spawn("serve", "--in-memory", "--config", file, "--listen", "127.0.0.1:0", "--port-file", "port")

@@ -147,10 +147,12 @@ class Check(Case):
                 output = self.check("--in-memory", "--config", self.write("c.yaml", json.dumps(settings)), *flags)
                 self.assertEqual(re.findall(r"WARN (\w+)", output), events, output)
 
-    def test_an_undeclared_topic_is_an_error_unless_the_data_may_have_it(self):
+    def test_an_undeclared_topic_is_an_error_unless_the_data_has_it_or_cannot_be_read(self):
         config = self.write("c.yaml", "subscriptions:\n  - {name: billing, topic: orders}\n")
         self.assertIn("subscriptions/billing", self.check("--config", config, "--in-memory", code=2))
-        self.assertIn("WARN resource_refused", self.check("--config", config, "--data-dir", self.data))
+        self.assertIn("+ create  projects/local/subscriptions/billing", self.check("--config", config, "--data-dir", self.data))
+        (self.folder / "unreadable/log").mkdir(parents=True)
+        self.assertRegex(self.check("--config", config, "--data-dir", self.folder / "unreadable"), "(?s)for an empty server.*WARN resource_refused")
 
 
 class Tokens(Case):

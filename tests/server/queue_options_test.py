@@ -184,7 +184,7 @@ class QueueOptions(CommandTest):
         self.serve("--config", str(file))
         self.assertEqual(self.overrides(), {"Sluice-Flow-Control": "ordered", "Sluice-Sign": "hooks"})
 
-    def test_the_file_keeps_the_options_that_it_omits(self):
+    def test_a_restart_keeps_the_options_that_were_changed_by_hand(self):
         config = {"topics": [{"name": "hook-events"}],
                   "queues": [{"name": "hooks", "history": "full", "events": "hook-events", "no_retry": [410, 422]},
                              {"name": "typo", "http_target": {"header_overrides": [{"header": {"key": "Sluice-Sing", "value": "a"}}]}}]}
@@ -193,4 +193,4 @@ class QueueOptions(CommandTest):
         wait_until(lambda: "did you mean Sluice-Sign?" in self.server.output(), SOON, self.server.output)
         self.update("--history", "basic", "--dispatch-deadline", "30s")
         self.serve("--config", str(file))
-        self.assertEqual(self.overrides(), {QUEUE: "history=full events=hook-events no-retry=410,422 deadline=30s"})
+        self.assertEqual(self.overrides(), {QUEUE: "history=basic events=hook-events no-retry=410,422 deadline=30s"})

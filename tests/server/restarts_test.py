@@ -9,7 +9,7 @@ import subprocess
 import threading
 
 from commands import NOWHERE, CommandTest
-from pubsub import SOON
+from pubsub import SOON, metric
 from server import Target, wait_until
 
 
@@ -36,7 +36,7 @@ class Declarations(CommandTest):
         self.assertEqual(self.show("subscriptions", "jobs"), {**subscription, "ackDeadlineSeconds": 60})
         self.wait_for("ack_deadline_seconds 20 -> 60", "data.out")
 
-    def test_an_entry_of_the_file_declares_everything(self):
+    def test_a_declared_subscription_expires_only_by_its_entry_and_the_log_hides_its_endpoint(self):
         config = {"topics": [{"name": "jobs"}, {"name": "dead"}],
                   "subscriptions": [{"name": "jobs", "topic": "jobs", "deadLetterPolicy": {"deadLetterTopic": "dead"},
                                      "expirationPolicy": {"ttl": "864000s"}},
@@ -48,7 +48,7 @@ class Declarations(CommandTest):
         self.assertNotRegex(self.read("data.out"), "secret|dead_letters_unread")
         self.call("POST", "/admin/v1/time:advance", {"by": "40d"})
         wait_until(lambda: len(self.rows("subscriptions", "list")) < 2, SOON, self.server.output)
-        self.assertEqual(self.show("subscriptions", "dead")["pushConfig"], {})
+        self.assertEqual(self.show("subscriptions", "dead")["pushConfig"]["pushEndpoint"], "https://hooks.test/secret")
 
     def test_only_an_entry_that_names_a_retention_shortens_it(self):
         def config(**settings):
@@ -63,29 +63,23 @@ class Declarations(CommandTest):
         self.serve(*flags)
         for kind, name, retention in ("topics", "orders", "3d"), ("subscriptions", "long", "31d"), ("subscriptions", "short", "1d"):
             self.sluice(kind, "update", name, "--message-retention-duration", retention)
-        self.assertEqual(list(self.undone_by(config())), ["subscriptions/short"])
         self.write("sluice.yaml", json.dumps(config(labels={"team": "shop"})))
         self.serve(*flags)
-        self.assertEqual((retentions(), self.show("topics", "orders")["labels"]), ([3, 31, 7], {"team": "shop"}))
-        self.undone_by(config(messageRetentionDuration="2d"))
-        self.assertEqual(retentions(), [2, 2, 2])
+        self.assertEqual((retentions(), self.show("topics", "orders")["labels"]), ([3, 31, 1], {"team": "shop"}))
+        for edit, days in ((config(messageRetentionDuration="2d"), [2, 2, 2]), (config(), [2, 7, 7]),
+                           (config(messageRetentionDuration="9d"), [9, 9, 9]), (config(), [9, 9, 9])):
+            self.reload(edit)
+            self.assertEqual(retentions(), days)
 
-    def undone_by(self, config):
-        """Reloads, and returns the changes that the server warns of, by the last two parts of the resource's name."""
-        start = len(self.read("data.out"))
-        self.reload(config)
-        self.reload(config)  # begins when the first reload has logged everything
-        return dict(re.findall(r'WARN.* api_change_undone name=\S*/(\w+/\w+) changes=(.*) advice=', self.read("data.out")[start:]))
-
-    def test_a_reload_warns_of_each_kind_of_resource_whose_change_it_undoes(self):
+    def test_a_crash_keeps_the_changes_to_each_kind_of_resource_and_only_a_reload_on_request_undoes_them(self):
         definition = '{"type": "record", "name": "Order", "fields": []%s}'
         config = {"queues": [{"name": "mail", "rate": "5/s"}, {"name": "held", "state": "PAUSED"}],
                   "schemas": [{"name": "order", "type": "AVRO", "definition": definition % ""}],
                   "topics": [{"name": "orders", "messageRetentionDuration": "3d"}, {"name": "dead"}],
                   "subscriptions": [{"name": "billing", "topic": "orders"}, {"name": "dead", "topic": "dead"}],
                   "jobs": [{"name": "report", "schedule": "0 3 * * *", "pubsubTarget": {"topicName": "orders", "data": "eA=="}}]}
-        self.serve("--config", self.write("sluice.yaml", json.dumps(config)))
-        self.assertEqual(self.undone_by(config), {})
+        flags = "--config", self.write("sluice.yaml", json.dumps({**config, "reapply": True}))
+        self.serve(*flags)
         self.sluice("queues", "update", "mail", "--max-dispatches-per-second", "1", "--max-attempts", "3")
         self.sluice("queues", "resume", "held")
         schema = {"name": "projects/local/schemas/order", "type": "AVRO", "definition": definition % ', "doc": "new"'}
@@ -94,29 +88,28 @@ class Declarations(CommandTest):
         self.sluice("subscriptions", "update", "billing", "--dead-letter-topic", "dead")
         self.sluice("subscriptions", "delete", "dead")
         self.call("PATCH", "/v1/projects/local/locations/local/jobs/report?updateMask=schedule", {"schedule": "0 4 * * *"})
-        undone = self.undone_by(config)
-        self.assertEqual({name: changes.strip('"').split()[0] for name, changes in undone.items()}, {
-            "queues/mail": "max_dispatches_per_second", "queues/held": "state", "schemas/order": "definition", "jobs/report": "schedule",
-            "topics/orders": "message_retention_duration", "subscriptions/billing": "dead_letter_policy", "subscriptions/dead": "deleted"})
-        self.assertNotIn("max_attempts", undone["queues/mail"])
 
-    def test_an_edit_of_the_file_is_no_reason_for_that_warning(self):
-        def config(**billing):
-            return {"topics": [{"name": "orders"}, {"name": "dead"}], "subscriptions": [{"name": "billing", "topic": "orders", **billing}]}
-        self.serve("--config", self.write("sluice.yaml", json.dumps(config())))
-        self.assertEqual(self.undone_by(config(ackDeadlineSeconds=20)), {})
-        # The file adopts the change, and has an edit of its own.
-        self.sluice("subscriptions", "update", "billing", "--dead-letter-topic", "dead")
-        self.assertEqual(self.undone_by(config(ackDeadlineSeconds=30, deadLetterPolicy={"deadLetterTopic": "dead"})), {})
-        # The server refuses an edit at first, so the subscription differs from its declaration without any call.
-        early = config(deadLetterPolicy={"deadLetterTopic": "later"})
-        self.assertEqual(self.undone_by(early), {})
-        self.wait_for("resource_refused", "data.out")
-        self.assertEqual(self.undone_by({**early, "topics": [*early["topics"], {"name": "later"}]}), {})
+        def logged(event):
+            return re.findall(rf"INFO (?:queue|resource)_{event} \S*/(\w+/\w+)", self.read("data.out"))
+
+        self.server.kill()
+        self.server.start()
+        self.assertEqual(logged("differs"), ["queues/mail", "queues/held", "schemas/order", "topics/orders", "subscriptions/billing", "jobs/report"])
+        self.reload(config)
+        self.assertEqual((logged("updated"), logged("created").count("subscriptions/dead")), ([], 2))
+        self.reload({**config, "reapply": True})
+        self.assertEqual(logged("updated"), ["queues/mail", "queues/held", "schemas/order", "topics/orders", "jobs/report"])
+        self.assertIn("deadLetterPolicy", self.show("subscriptions", "billing"))
+
+    def test_a_refused_entry_raises_the_alert_and_is_tried_again(self):
+        early = {"topics": [{"name": "orders"}],
+                 "subscriptions": [{"name": "billing", "topic": "orders", "deadLetterPolicy": {"deadLetterTopic": "later"}}]}
+        self.serve("--config", self.write("sluice.yaml", json.dumps(early)))
+        self.assertEqual(metric(self.server, "sluice_reload_failed", "config"), 1)
+        self.sluice("topics", "create", "later")
+        self.reload(early)
         self.assertIn("later", self.show("subscriptions", "billing")["deadLetterPolicy"]["deadLetterTopic"])
-        # An edit of one setting does not hide that another is undone.
-        self.sluice("subscriptions", "update", "billing", "--ack-deadline", "40s")
-        self.assertEqual(self.undone_by(config()), {"subscriptions/billing": '"ack_deadline_seconds 40 -> 10"'})
+        self.assertEqual(metric(self.server, "sluice_reload_failed", "config"), 0)
 
     def test_the_own_topic_is_refused_as_a_new_dead_letter_topic_outside_strict_mode(self):
         def config(*names):
@@ -225,36 +218,66 @@ class Checks(CommandTest):
         self.assertEqual(self.warned(event, {}), ["to_bare", "to_renewed"])
         for cure in ({"subscriptions": [{"name": "new", "topic": "bare"}]},
                      {"topics": [{"name": "bare", "messageRetentionDuration": "600s"}]},
-                     {"subscriptions": [{"name": "to_bare", "topic": "orders"}]}):
+                     {"subscriptions": [{"name": "to_bare", "topic": "orders", "deadLetterPolicy": {"deadLetterTopic": "read"}}]}):
             self.assertEqual(self.warned(event, cure), ["to_renewed"], cure)
         self.assertEqual(self.warned(event, {}, "--topics", "orders:to_bare"), ["to_bare", "to_renewed"])
         self.assertEqual(self.warned(event, {"pubsub": {"topic_retention_default": "1h"}}), [])
 
-    def test_it_names_the_queues_whose_entries_a_start_refuses(self):
+    def plan(self, config, *flags, code=0):
+        path = self.write("sluice.yaml", json.dumps(config))
+        return self.sluice("serve", "--check", "--config", path, "--data-dir", "data", *flags, code=code).stdout
+
+    def test_it_refuses_what_the_running_server_would_refuse_and_a_start_goes_on(self):
         self.serve()
         self.sluice("queues", "create", "mail", "--ordered", "--max-backoff", "10s")
-        self.server.stop()
+        self.sluice("queues", "create", "hooks")
+        self.sluice("keys", "update", "hooks", "acme", "--rate", "1/s")
         for entry, is_refused in (({}, False),
-                                  ({"retry_config": {"min_backoff": "20s"}}, True),
                                   ({"retry_config": {"min_backoff": "10s"}}, False),
                                   ({"flow_control": {"concurrency": 4}}, True),
-                                  ({"flow_control": {"concurrency": 4, "ordered": False}}, False)):
+                                  ({"flow_control": {"concurrency": 4, "ordered": False}}, False),
+                                  ({"name": "hooks", "flow_control": {"mode": "off"}}, True),
+                                  ({"retry_config": {"min_backoff": "20s"}}, True)):
             with self.subTest(entry):
-                config = {"queues": [{"name": "mail", **entry}]}
-                self.assertEqual(self.warned("queue_conflict", config), ["mail"] * is_refused)
-                if is_refused:
-                    self.sluice("serve", "--config", "sluice.yaml", "--data-dir", "data", "--listen", "127.0.0.1:0", code=1)
+                self.assertEqual("! refuse" in self.plan({"queues": [{"name": "mail", **entry}]}, code=2 * is_refused), is_refused)
         self.serve("--config", str(self.folder / "sluice.yaml"))
+        self.wait_for("queue_not_applied", "data.out")
 
-    def test_it_names_a_queue_whose_entry_keeps_a_signing_secret_that_is_gone(self):
+    def test_it_sees_the_latest_change_while_the_server_keeps_writing(self):
+        self.serve()
+        self.sluice("queues", "create", "busy", "--max-attempts", "-1", "--min-backoff", "1ms", "--max-backoff", "1ms")
+        target = self.enterContext(Target(lambda _: 500))
+        self.sluice("tasks", "create", "busy", target.url)
+        self.sluice("queues", "create", "mail")
+        for attempts in range(2, 12):
+            self.sluice("queues", "update", "mail", "--max-attempts", str(attempts))
+            self.assertIn(f"max_attempts {attempts} -> 50", self.plan({"queues": [{"name": "mail", "retry_config": {"max_attempts": 50}}]}))
+
+    def test_it_refuses_an_edit_that_keeps_a_signing_secret_that_is_gone(self):
         secrets = "--dispatch-signing-secrets", self.write("secrets", "ours projects/*/locations/*/queues/* whsec_" + "A" * 32 + "\n")
         self.serve(*secrets)
         self.sluice("queues", "create", "mail", "--sign", "ours")
         self.server.stop()
         config = {"queues": [{"name": "mail", "history": "basic"}]}
-        self.assertEqual(self.warned("queue_conflict", config, *secrets), [])
-        self.assertEqual(self.warned("queue_conflict", config), ["mail"])
-        self.assertEqual(self.warned("queue_conflict", {"queues": [{"name": "mail", "sign": ""}]}), [])
+        self.assertIn("1 to change", self.plan(config, *secrets))
+        self.assertIn("1 refused", self.plan(config, code=2))
+        self.assertIn("1 to change", self.plan({"queues": [{"name": "mail", "sign": ""}]}))
+
+    def test_a_subscription_that_has_left_the_file_is_named_with_its_backlog(self):
+        def config(name):
+            return {"topics": [{"name": "orders"}], "subscriptions": [{"name": name, "topic": "orders"}]}
+
+        flags = "--config", self.write("sluice.yaml", json.dumps(config("billing")))
+        self.serve(*flags)
+        for _ in range(3):
+            self.sluice("publish", "orders", "hello")
+        why = "it has left the file, and stays with its backlog of 3 messages until you delete it"
+        self.assertEqual(self.plan(config("billing2")).splitlines()[:4], [
+            "+ create  projects/local/subscriptions/billing2", "? keep    projects/local/subscriptions/billing", f"    {why}",
+            "plan: 1 to create, 0 to change, 0 to rename, 0 to delete, 0 refused"])
+        self.assertEqual(len(self.rows("subscriptions", "list")), 1)
+        self.serve(*flags)
+        self.assertRegex(self.read("data.out"), f"WARN resource_undeclared name=projects/local/subscriptions/billing .*{why}")
 
     def test_it_mentions_the_default_interval_of_backups_to_a_bucket(self):
         bucket = "backup: {to: 'gs://backups/sluice'}"  # a check opens no connection
@@ -366,8 +389,8 @@ class Reminders(CommandTest):
         self.serve("--config", config)
         self.sluice("queues", "update", "reminders", "--task-ttl", "302d")
         self.sluice("tasks", "create", "reminders", NOWHERE, "--delay", "300d")
-        for _ in range(2):  # the second start lowers nothing
-            self.serve("--config", config)
+        for ttl in "100d", "101d", "101d":  # only the edit lowers it
+            self.serve("--config", self.write("sluice.yaml", f"queues: [{{name: reminders, task_ttl: {ttl}}}]"))
         self.assertEqual(self.lowered_queues(), ["reminders"])
 
     def test_explain_says_if_a_task_will_expire_before_it_is_due(self):

@@ -105,7 +105,7 @@ class Model:
                 self.jobs[name] = self.jobs.pop(replaced[name]) if name in replaced else Job(entry)
             self.jobs[name].entry = entry
         for name in removed:
-            if file.entries and not self.jobs[name].is_paused and not self.jobs[name].is_changed:
+            if not self.jobs[name].is_paused and not self.jobs[name].is_changed:
                 del self.jobs[name]
         for name, job in self.jobs.items():
             job.is_listed, job.is_changed = name in file.entries, False

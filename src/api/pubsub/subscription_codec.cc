@@ -299,8 +299,9 @@ void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscrip
 }
 
 StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription,
-                                                      const PubsubOptions& options) {
-  return DecodeSubscriptionConfig(subscription, nullptr, options);
+                                                      const PubsubOptions& options,
+                                                      const core::SubscriptionConfig* present) {
+  return DecodeSubscriptionConfig(subscription, present, options);
 }
 
 core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request,

@@ -17,9 +17,10 @@ namespace sluice::api {
 namespace pubsub = google::pubsub::v1;
 
 void EncodeSubscription(const core::Subscription& subscription, pubsub::Subscription* out);
-/// Decodes everything except the names.
-StatusOr<core::SubscriptionConfig> DecodeSubscription(const pubsub::Subscription& subscription,
-                                                      const PubsubOptions& options = {});
+/// Decodes everything except the names. `present` is null for a new subscription.
+StatusOr<core::SubscriptionConfig> DecodeSubscription(
+    const pubsub::Subscription& subscription, const PubsubOptions& options = {},
+    const core::SubscriptionConfig* present = nullptr);
 /// Returns a function that applies the update to the current configuration.
 core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscriptionRequest& request,
                                                   const PubsubOptions& options = {});

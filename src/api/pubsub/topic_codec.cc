@@ -100,8 +100,9 @@ void EncodeTopic(const core::Topic& topic, pubsub::Topic* out) {
   SetStates(out);
 }
 
-StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic, const PubsubOptions& options) {
-  return Decode(topic, nullptr, options);
+StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic, const PubsubOptions& options,
+                                        const core::TopicConfig* present) {
+  return Decode(topic, present, options);
 }
 
 core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request,

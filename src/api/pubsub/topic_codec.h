@@ -17,9 +17,10 @@ namespace pubsub = google::pubsub::v1;
 inline constexpr std::string_view kDeletedSchema = "_deleted-schema_";
 
 void EncodeTopic(const core::Topic& topic, pubsub::Topic* out);
-/// Decodes everything except the name.
+/// Decodes everything except the name. `present` is null for a new topic.
 StatusOr<core::TopicConfig> DecodeTopic(const pubsub::Topic& topic,
-                                        const PubsubOptions& options = {});
+                                        const PubsubOptions& options = {},
+                                        const core::TopicConfig* present = nullptr);
 /// Returns a function that applies the update to the current configuration.
 core::TopicChange DecodeTopicUpdate(const pubsub::UpdateTopicRequest& request,
                                     const PubsubOptions& options = {});

@@ -131,7 +131,7 @@ std::string StartupMessage(const StartupInfo& input) {
   // A node of a cluster or a new shard applies its declarations later, and logs that.
   if (!options.cluster.is_on() && !options.shard.is_on() &&
       (!options.config.empty() || !options.queues.empty())) {
-    text += fmt::format("  queues     {}{}\n", config::Summary(*input.applied),
+    text += fmt::format("  queues     {}{}\n", input.queue_summary,
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
   if (options.hold_deliveries)

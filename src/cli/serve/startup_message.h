@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 
-#include "config/queue_apply.h"
 #include "config/server_options.h"
 #include "log/log.h"
 
@@ -20,7 +19,7 @@ struct StartupInfo {
   const config::ServerOptions* options = nullptr;
   const std::vector<std::string>* addresses = nullptr;
   const log::RecoveryReport* recovery = nullptr;
-  const config::ApplyReport* applied = nullptr;
+  std::string queue_summary;
   bool has_examples = false;    // print examples
   bool is_source_tree = false;  // examples may use files of the source tree
   bool is_access_controlled = false;

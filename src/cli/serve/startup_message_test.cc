@@ -23,9 +23,8 @@ TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
   config::ServerOptions options;
   const std::vector<std::string> addresses = {"127.0.0.1:8085", "[::1]:8086"};
   const log::RecoveryReport recovery;
-  const config::ApplyReport applied;
   const auto text = [&](bool has_examples) {
-    return StartupMessage({&options, &addresses, &recovery, &applied, has_examples, false});
+    return StartupMessage({&options, &addresses, &recovery, "", has_examples, false});
   };
   EXPECT_THAT(text(false), HasSubstr("listening  [::1]:8086 (gRPC and HTTP, plain text)"));
   EXPECT_THAT(text(false), HasSubstr("console    http://127.0.0.1:8085/ui/\n"));

@@ -118,7 +118,6 @@ export async function editJob(name) {
   return ask({
     title: `Edit ${idOf(name)}`,
     action: 'Save',
-    notes: ['If the configuration file declares this job, the next start or reload restores its settings.'],
     fields: fieldsOf(settingsOf(target), before).flatMap((each) => (each.name === 'httpTarget.uri' ? [each, ...moveFields(before.httpTarget)] : [each])),
     preview: PREVIEW,
     async submit(values) {

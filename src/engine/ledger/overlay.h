@@ -84,7 +84,9 @@ class Overlay {
     using is_transparent = void;
     using Owned = std::unique_ptr<Entry>;
 
-    std::size_t operator()(std::string_view key) const { return absl::Hash<std::string_view>()(key); }
+    std::size_t operator()(std::string_view key) const {
+      return absl::Hash<std::string_view>()(key);
+    }
     std::size_t operator()(const Entry* entry) const { return entry->hash; }
     std::size_t operator()(const Owned& entry) const { return entry->hash; }
     bool operator()(const Owned& a, std::string_view key) const { return a->key == key; }

@@ -23,17 +23,8 @@ void ReportExtension(const MachineState& state) {
       "and sends these headers to the target"));
 }
 
-/// The checks of options that depend on the queue.
-Status CheckKeyOptions(const MachineState& state, const Queue& queue, const QueueOptions& options,
-                       bool is_changed) {
-  if (!is_changed) return {};
-  const std::string name = queue.name.ToString();
-  if (!options.events_topic.empty()) {
-    const auto topic = EventsTopicName(queue.name.location.project, options.events_topic);
-    if (!topic.ok())
-      return WithField(InvalidArgument("queue {}: {}", name, Message(topic.status())),
-                       FieldOfQueueOption(kQueueOptionsHeader, "events"));
-  }
+/// The check of options that depends on the queue's keys.
+Status CheckKeyOptions(const MachineState& state, const Queue& queue, const QueueOptions& options) {
   const QueueRuntime* const present = state.catalogue.Find(queue.name);
   if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
     return {};
@@ -41,7 +32,7 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
       FailedPrecondition("queue {}: flow control cannot be turned off while keys have settings, "
                          "because tasks would escape from them; leave it on until you have cleared "
                          "the settings that `sluice keys list` shows",
-                         name),
+                         queue.name.ToString()),
       FieldOfQueueOption(kFlowControlHeader, "off"));
 }
 
@@ -84,24 +75,34 @@ void BeginTurns(MachineState& state, QueueRuntime& queue) {
   ReplaceSettings(state, queue, std::move(changed));
 }
 
+Status CheckOptionHeaders(const QueueName& queue, const std::vector<Header>& overrides,
+                          const std::vector<Header>& before) {
+  const std::string owner = "queue " + queue.ToString();
+  if (HasKeyHeader(overrides) && !HasKeyHeader(before)) {
+    return InvalidArgument(
+        "{}: {} and {} are headers of a task; a queue sets the limits of its keys with {}", owner,
+        kKeyHeader, kKeyLimitsHeader, kFlowControlHeader);
+  }
+  const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
+  if (!options.ok()) return WithPrefix(owner, options.status());
+  if (options->events_topic.empty()) return {};
+  const auto topic = EventsTopicName(queue.location.project, options->events_topic);
+  if (topic.ok()) return {};
+  return WithField(InvalidArgument("{}: {}", owner, Message(topic.status())),
+                   FieldOfQueueOption(kQueueOptionsHeader, "events"));
+}
+
 Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue) {
   const std::vector<Header>& overrides = queue->config.targets.http().headers;
   // Overrides that an earlier release has stored must not prevent changes of other settings.
   const bool is_changed = overrides != before.http().headers;
   if (is_changed) queue->has_options = false;
   if (state.limits.compatibility.is_strict()) return {};
-  const std::string name = queue->name.ToString();
-  if (is_changed && HasKeyHeader(overrides) && !HasKeyHeader(before.http().headers)) {
-    return InvalidArgument(
-        "queue {}: {} and {} are headers of a task; a queue sets the limits of its keys with {}",
-        name, kKeyHeader, kKeyLimitsHeader, kFlowControlHeader);
-  }
-  if (!HasOptionHeader(overrides)) return {};
+  if (is_changed)
+    SLUICE_RETURN_IF_ERROR(CheckOptionHeaders(queue->name, overrides, before.http().headers));
   const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
-  if (!options.ok()) {
-    return is_changed ? WithPrefix("queue " + name, options.status()) : Status();
-  }
-  SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options, is_changed));
+  if (!HasOptionHeader(overrides) || !options.ok()) return {};
+  if (is_changed) SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options));
   ReportExtension(state);
   queue->has_options = true;
   if (options->flow_mode == FlowMode::kOn) queue->takes_turns = true;

@@ -11,6 +11,11 @@
 
 namespace sluice::core {
 
+/// Checks Sluice's own headers among the new `overrides` of a queue, which had `before`.
+/// Errors: INVALID_ARGUMENT.
+Status CheckOptionHeaders(const QueueName& queue, const std::vector<Header>& overrides,
+                          const std::vector<Header>& before);
+
 /// Checks the options in the header overrides of a created or updated queue, and marks them as
 /// active in `queue`. `before` has the overrides from before the update.
 /// Errors: INVALID_ARGUMENT for invalid options. FAILED_PRECONDITION if they turn flow control off

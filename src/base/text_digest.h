@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Computes short digests by which nodes compare their settings. Every release computes the same
+// Computes short digests by which settings are compared. Every release computes the same
 // digest for the same text.
 //
 // Threading: these are pure functions, which any thread may call.
@@ -9,10 +9,10 @@
 #include <cstdint>
 #include <string_view>
 
-namespace sluice::server {
+namespace sluice {
 
 [[nodiscard]] std::uint64_t DigestOf(std::string_view text);
 /// Returns a digest of a text file that ignores its comments, spacing and line order.
 [[nodiscard]] std::uint64_t DigestOfLines(std::string_view file);
 
-}  // namespace sluice::server
+}  // namespace sluice

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/text_digest.h"
+#include "base/text_digest.h"
 
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
@@ -10,7 +10,7 @@
 #include "base/codec.h"
 #include "base/hmac.h"
 
-namespace sluice::server {
+namespace sluice {
 
 std::uint64_t DigestOf(std::string_view text) {
   thread_local Hmac hmac;
@@ -27,4 +27,4 @@ std::uint64_t DigestOfLines(std::string_view file) {
   return sum;
 }
 
-}  // namespace sluice::server
+}  // namespace sluice
