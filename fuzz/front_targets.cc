@@ -15,6 +15,7 @@
 #include "api/field_mask.h"
 #include "api/time_codec.h"
 #include "base/codec.h"
+#include "base/take_until.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "config/config.h"
@@ -87,24 +88,17 @@ class PubsubRest {
   front::RestApi api_{&worker_};
 };
 
-std::string_view TakeUntil(std::string_view* rest, char end) {
-  const std::size_t at = rest->find(end);
-  const std::string_view taken = rest->substr(0, at);
-  *rest = at == std::string_view::npos ? std::string_view() : rest->substr(at + 1);
-  return taken;
-}
-
 // "METHOD path?query" LF, "Name: value" LF ..., LF, body.
 net::HttpRequest ReadRequest(std::string_view input) {
   net::HttpRequest request;
-  std::string_view line = TakeUntil(&input, '\n');
-  request.method = TakeUntil(&line, ' ');
-  request.path = TakeUntil(&line, '?');
+  std::string_view line = TakeUntil('\n', &input);
+  request.method = TakeUntil(' ', &line);
+  request.path = TakeUntil('?', &line);
   request.query = line;
   while (!input.empty()) {
-    line = TakeUntil(&input, '\n');
+    line = TakeUntil('\n', &input);
     if (line.empty()) break;
-    const std::string_view name = TakeUntil(&line, ':');
+    const std::string_view name = TakeUntil(':', &line);
     request.headers.push_back({std::string(name), std::string(line.substr(line.empty() ? 0 : 1))});
   }
   request.body = input;
@@ -206,7 +200,7 @@ void FuzzJsonMapping(std::string_view input) {
 
 void FuzzFieldMask(std::string_view input) {
   google::protobuf::FieldMask mask;
-  while (!input.empty()) mask.add_paths(std::string(TakeUntil(&input, ',')));
+  while (!input.empty()) mask.add_paths(std::string(TakeUntil(',', &input)));
   const auto selection =
       api::FieldSelection::Resolve(mask, *v2::Queue::descriptor(), "update_mask");
   if (!selection.ok()) return;

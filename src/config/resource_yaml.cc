@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/text_encoding.h"
+#include "base/text.h"
 #include "base/value_text.h"
 #include "config/key_text.h"
 #include "front/json/message_json.h"
@@ -52,7 +52,7 @@ bool IsReadableText(std::string_view bytes) {
   const auto is_control = [](unsigned char c) {
     return absl::ascii_iscntrl(c) && c != '\t' && c != '\n' && c != '\r';
   };
-  return !FirstInvalidUtf8Line(bytes) && std::ranges::none_of(bytes, is_control);
+  return IsUtf8(bytes) && std::ranges::none_of(bytes, is_control);
 }
 
 /// Returns the base64 of a field of bytes, without white space. Many plain words are valid base64,

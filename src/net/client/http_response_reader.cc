@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "base/http_headers.h"
+#include "base/take_until.h"
 #include "base/text.h"
 
 namespace sluice::net {
@@ -18,13 +19,6 @@ constexpr std::size_t kStatusOffsetMax = 32;
 constexpr std::size_t kStatusDigits = 3;
 /// A reader that waits for its next response keeps no larger buffers than this.
 constexpr std::size_t kIdleBufferBytesMax = 4096;
-
-/// Removes the text up to the first `separator` from `text`, and returns that text.
-std::string_view TakeUntil(char separator, std::string_view* text) {
-  const std::string_view part = text->substr(0, text->find(separator));
-  text->remove_prefix(std::min(part.size() + 1, text->size()));
-  return part;
-}
 
 struct ResponseField {
   std::string_view name;
