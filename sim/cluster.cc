@@ -142,6 +142,7 @@ class Cluster final : public Deployment {
     node.set_on_exit([this, place] { Restart(place, is_disk_faulty_[place]); });
     node.set_on_elected([this, &node] { OnElected(node); });
     nodes_[place] = &node;
+    world_.machines().push_back(&node);
   }
 
   void StartNode(std::size_t place) {

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Backlogs of large tasks and messages that fail, expire or succeed, while another program keeps
-// filling the disk down to half of the reserve. The workload checks that:
+// Backlogs of tasks, messages, pushes and jobs that fail, expire or succeed (full_disk_clients.h),
+// while another program keeps filling the disks of all nodes, at times completely. The workload
+// checks that:
 //
-// - no write fails for lack of space, and every start, purge and deletion succeeds;
-// - a queue without failures drains, and good messages are delivered, while the disk stays full;
+// - no write has to wait for space while the server has its reserve file;
+// - every start, read, purge and deletion succeeds, and a deletion frees space;
+// - healthy work drains while the disk stays full, and so does a backlog whose receiver is back;
 // - no task or message gets an attempt too many;
-// - once there is room, all work has succeeded or is a dead letter.
-//
-// It needs a single server, because a standby writes whatever fits on the owner's disk.
+// - once there is room, all work succeeds or becomes a dead letter, also if writes have waited, and
+//   every standby catches up.
 
 #include <memory>
 

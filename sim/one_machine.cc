@@ -11,6 +11,7 @@ class OneMachine final : public Deployment {
         workloads_(workloads),
         server_(world.loop(), world.random(), world.DrawServerOptions(), world.receivers()) {
     world.set_server(&server_);
+    world.machines().push_back(&server_);
     server_.set_on_exit([this] {
       world_.Trace("the process ended after a disk error");
       Restart(true);

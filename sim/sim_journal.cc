@@ -47,6 +47,7 @@ void SimJournal::Connection::Open() {
   bounds_.end = journal_.end();
   next_.reset();
   is_delivering_ = false;
+  is_polled_ = true;
 }
 
 Time SimJournal::Connection::Arrival() {
@@ -78,7 +79,8 @@ void SimJournal::Connection::ReadFrom(journal::Offset offset) {
 }
 
 void SimJournal::Connection::OnStored() {
-  if (!next_ || *next_ >= journal_.end() || std::exchange(is_delivering_, true)) return;
+  if (!is_polled_ || !next_ || *next_ >= journal_.end() || std::exchange(is_delivering_, true))
+    return;
   process_.At(Arrival(), [this, end = journal_.end()] {
     while (next_ && *next_ < end) {
       const journal::Offset offset = (*next_)++;

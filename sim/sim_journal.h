@@ -52,6 +52,11 @@ class SimJournal::Connection final : public journal::Journal {
   /// Until then, nothing sets out in either direction.
   void CutUntil(Time end) { cut_until_ = end; }
   void OnStored();
+  /// A node that does not poll gets the rest of the current batch, but no further records.
+  void set_is_polled(bool is_polled) {
+    is_polled_ = is_polled;
+    OnStored();
+  }
 
   [[nodiscard]] journal::Bounds bounds() const override { return bounds_; }
   void Append(std::uint64_t tag, std::string_view header, std::string_view body) override;
@@ -70,6 +75,7 @@ class SimJournal::Connection final : public journal::Journal {
   Time cut_until_;
   std::optional<journal::Offset> next_;
   bool is_delivering_ = false;
+  bool is_polled_ = true;
 };
 
 }  // namespace sluice::sim

@@ -32,7 +32,7 @@ Duration SimNode::RealTimeUntil(Time deadline) const {
 
 Status SimNode::Start() {
   SLUICE_ASSIGN_OR_RETURN(engine::Recovered recovered, RecoverData());
-  replica_.emplace(std::move(recovered), model_store());
+  replica_.emplace(std::move(recovered), model_store(), options().reserve_bytes);
   SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, engine::ReadLocalData(store()));
   connection_.Open();
   member_.emplace(member_options_, journal::Member::Dependencies{connection_, *this, *this, *this});
@@ -61,6 +61,7 @@ void SimNode::HandOver(std::string successor) {
 // --- The member ---
 
 void SimNode::Tick() {
+  if (replica_ && replica_->waits_for_space()) return;  // SyncAsStandby continues
   member_->Tick();
   const Time at = world_.now() + RealTimeUntil(absl::UnixEpoch() + member_->NextDeadline());
   if (at >= tick_at_) return;
@@ -106,6 +107,7 @@ Status SimNode::OnFrame(const journal::Position& position, std::string_view fram
   SyncLater();
   Status kept = replica_->AppendFrame(position, frame);
   if (!kept.ok() && !absl::IsDataLoss(kept)) Exit();  // a fault of the disk
+  connection_.set_is_polled(!replica_->waits_for_space());
   return kept;
 }
 
@@ -118,12 +120,26 @@ void SimNode::SyncLater() {
 }
 
 Status SimNode::SyncAsStandby() {
+  const bool has_waited = replica_->waits_for_space();
   SLUICE_RETURN_IF_ERROR(replica_->Sync());
+  if (has_waited) {
+    ++world_.report().counts["syncs of a standby that waits for space"];
+    connection_.set_is_polled(!replica_->waits_for_space());
+    SyncLater();
+    Tick();
+  }
   return world_.random().OneIn(4) ? FlushAndCompact() : absl::OkStatus();
 }
 
+void SimNode::SyncReplica() {
+  if (replica_ && !is_exiting() && !SyncAsStandby().ok()) Exit();
+}
+
 void SimNode::TakeOver() {
-  if (!replica_->Sync().ok()) return Exit();
+  const Status synced = replica_->SyncAll();
+  SLUICE_CHECK(!absl::IsResourceExhausted(synced), kNoSpace);
+  if (!synced.ok()) return Exit();
+  connection_.set_is_polled(true);
   const Status started = StartLane(replica_->recovered().checkpoint);
   replica_.reset();
   if (!started.ok()) {
@@ -154,9 +170,18 @@ void SimNode::AppendFrame(const engine::Frame& frame) {
 }
 
 void SimNode::LogSentFrame() {
-  sent_.frame.journal_position = journal::EncodePosition(member_->end());
-  const StatusOr<log::Position> position = local_log().Append(
-      engine::WithJournalPosition(sent_.frame.journal_position, sent_payload_, &sent_.places));
+  if (sent_.frame.journal_position.empty()) {
+    sent_.frame.journal_position = journal::EncodePosition(member_->end());
+    logged_payload_ =
+        engine::WithJournalPosition(sent_.frame.journal_position, sent_payload_, &sent_.places);
+  }
+  const StatusOr<log::Position> position = local_log().Append(logged_payload_);
+  if (absl::IsResourceExhausted(position.status())) {
+    return AwaitSpace([this] {
+      LogSentFrame();
+      Round();
+    });
+  }
   if (!position.ok()) return Exit();
   sent_.position = *position;
   lane().OnCommitted(sent_.frame.number);

@@ -51,6 +51,7 @@ class SimNode final : public SimServer,
 
  private:
   void AppendFrame(const engine::Frame& frame) override;
+  void SyncReplica() override;
   [[nodiscard]] bool HasLease(Duration passed) const override;
 
   void OnAppended(std::uint64_t tag, const StatusOr<journal::Offset>& offset) override;
@@ -83,6 +84,7 @@ class SimNode final : public SimServer,
   std::optional<engine::Replica> replica_;  // of a standby
   LoggedFrame sent_;
   std::string sent_payload_;
+  std::string logged_payload_;  // the same with its position in the journal
   std::vector<LoggedFrame> unsynced_;
   Time tick_at_ = absl::InfiniteFuture();
   Time pretends_lease_until_;

@@ -96,9 +96,15 @@ class SimServer : private engine::LaneHost {
   /// Sets the wall clock of this process ahead. The monotonic clock is unaffected.
   void SetClockAhead(Duration ahead);
 
-  /// Has another program fill the disk, except for `bytes` and what the server is about to write.
-  /// Without a number, that program leaves. Requires: is_running(), and a reserve.
+  /// Has another program fill the disk, except for the reserve file, `bytes` and what the server is
+  /// about to write. Without a number, that program leaves. Requires: a reserve.
   void LeaveFree(std::optional<std::uint64_t> bytes);
+  /// Has another program take all free space, now and again and again, until LeaveFree.
+  void TakeAllSpace();
+  /// Like TakeAllSpace, but the reserve file is lost too, so that writes have to wait.
+  void LoseReserveFile();
+  [[nodiscard]] const SizedDisk& disk() const { return sized_disk_; }
+  [[nodiscard]] std::uint64_t waits_for_space() const { return waits_for_space_; }
 
   /// Erases some data, as erasing a key does. `number` must increase with each call.
   void Erase(std::uint64_t number);
@@ -140,11 +146,16 @@ class SimServer : private engine::LaneHost {
   Status StartLane(const engine::Checkpoint& checkpoint);
   /// Makes the frame durable, tells the lane, and calls ApplyLater.
   virtual void AppendFrame(const engine::Frame& frame);
+  /// Lets a standby store the frames that it has, and look at its disk.
+  virtual void SyncReplica() {}
   void ApplyLater(LoggedFrame logged);
   /// Compacts the log. The flush is partial, so a crash can interrupt the work at any batch.
   Status FlushAndCompact();
   void Round();
   void Exit();
+  /// Calls `retry` later, as env::SpaceReserve::Await does. A write may have to wait only while the
+  /// reserve file is lost.
+  void AwaitSpace(std::function<void()> retry);
 
   [[nodiscard]] bool is_exiting() const { return is_exiting_; }
   [[nodiscard]] Process& process() { return process_; }
@@ -165,7 +176,9 @@ class SimServer : private engine::LaneHost {
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
-  void ReportRoom();
+  engine::DiskSpace ReportRoom();
+  [[nodiscard]] std::uint64_t unwritten_bytes() const;
+  void RepeatTakingSpace();
   void WatchSpace();
   void WatchSpaceSoon();
   void StartEraser();
@@ -192,7 +205,10 @@ class SimServer : private engine::LaneHost {
   const LoopClock clock_;
   env::SimFileSystem disk_;
   store::ModelStore store_;
-  SizedDisk sized_disk_{disk_, store_};
+  SizedDisk sized_disk_;
+  bool is_all_space_taken_ = false;
+  bool is_reserve_file_lost_ = false;
+  std::uint64_t waits_for_space_ = 0;
   std::shared_ptr<log::Log> log_;
   std::unique_ptr<engine::Lane> lane_;
   std::deque<LoggedFrame> to_apply_;

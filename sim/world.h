@@ -33,6 +33,8 @@ class World {
   /// The one that clients talk to.
   [[nodiscard]] SimServer& server() { return *server_; }
   void set_server(SimServer* server) { server_ = server; }
+  /// All that the run has had, including standbys.
+  [[nodiscard]] std::vector<SimServer*>& machines() { return machines_; }
   [[nodiscard]] ServerOptions DrawServerOptions();
   /// Only every other run has erasures, because they leave few segments for ordinary compaction.
   /// On a full disk they would never finish.
@@ -84,6 +86,7 @@ class World {
   EventLoop loop_;
   Receivers receivers_;
   SimServer* server_ = nullptr;
+  std::vector<SimServer*> machines_;
   std::uint64_t process_id_ = 1;
   std::uint64_t next_command_ = 1;
   std::map<std::uint64_t, PendingCommand> pending_;

@@ -27,6 +27,7 @@
 #include "admin/virtual_time.h"
 #include "admin/whoami.h"
 #include "base/bucket_url.h"
+#include "base/disk_reserve.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "front/access/entry_guard.h"
@@ -197,6 +198,7 @@ Status CheckPhase(const Context& api) {
 
 Response GetHealth(Context& api, const Request& /*request*/) {
   if (const Status status = CheckPhase(api); !status.ok()) return ErrorResponse(status);
+  if (api.waits_for_space) return ErrorResponse(absl::UnavailableError(kWriteWaitsForSpace));
   if (const Status status = CheckNodeReady(api); !status.ok()) return ErrorResponse(status);
   if (api.parts.shards != nullptr) {
     if (const Status status = api.parts.shards->CheckReady(); !status.ok())

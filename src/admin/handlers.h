@@ -109,6 +109,7 @@ struct Context {
   IdleWaits waits{*parts.engine, *parts.worker, /*is_time_virtual=*/parts.virtual_clock != nullptr};
   std::atomic<Phase> phase = Phase::kStarting;
   std::atomic<bool> is_space_low = false;
+  std::atomic<bool> waits_for_space = false;
   std::atomic<bool> is_backup_running = false;
   /// Responds to scrapes during a stall, when the worker may be waiting for the disk too.
   env::ThreadPool scrape_timer{{.name = "scrapes"}};

@@ -48,6 +48,7 @@ class HttpApi final : public net::HttpHandler {
   void SetPhase(Phase phase);
   /// While the disk is nearly full, /healthz returns 503 and all other paths work.
   void SetSpaceLow(bool is_low) { context_.is_space_low = is_low; }
+  void SetWaitsForSpace(bool is_waiting) { context_.waits_for_space = is_waiting; }
 
  private:
   void Defer(const std::function<void(const Respond&)>& handle, bool is_exempt,

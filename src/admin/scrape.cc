@@ -89,6 +89,8 @@ void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond
   // alerts.
   if (!CheckNodeReady(api).ok())
     return respond(MetricsWithoutLane(api, /*has_load=*/false, /*may_use_disk=*/!stall));
+  if (stall && api.waits_for_space)  // which has an alert of its own
+    return respond(MetricsWithoutLane(api, /*has_load=*/true, /*may_use_disk=*/false));
   if (stall && stall->duration > kStallUntilDown) {
     return respond(ErrorResponse(Unavailable(
         "the server has been stalled for {} (cause: {})", absl::FormatDuration(stall->duration),

@@ -104,6 +104,7 @@ front::cluster::Router* Membership::router() {
 }
 
 void Membership::DestroyRouter() {
+  disk_watch_.Stop();
   const env::MutexLock lock(mutex_);
   router_.reset();
 }
@@ -159,7 +160,8 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   api_ = std::make_unique<admin::ClusterApi>(admin::ClusterApi::Dependencies{
       options_.cluster.name, node_.get(), router_.get(),
       [this] { return parts_.process->CheckRestart(); },
-      [this](std::string successor) { BeginHandOver(std::move(successor)); }, parts_.backups});
+      [this](std::string successor) { BeginHandOver(std::move(successor), "hand-over"); },
+      parts_.backups});
   return std::nullopt;
 }
 
@@ -263,12 +265,24 @@ void Membership::BeginServing() {
   router_->BeginServing();
   router_->SetLease(seen_.has_lease);
   parts_.readiness->SetActive(seen_.has_lease);
+  disk_watch_.Post([this] { HandOverWhenDiskIsFull(); });
 }
 
-void Membership::BeginHandOver(std::string successor) {
+void Membership::BeginHandOver(std::string successor, const char* reason) {
   const env::MutexLock lock(mutex_);
   successor_ = std::move(successor);
-  parts_.process->RequestRestart("hand-over");
+  parts_.process->RequestRestart(reason);
+}
+
+void Membership::HandOverWhenDiskIsFull() {
+  constexpr Duration kCheckInterval = absl::Seconds(1);
+  if (parts_.readiness->lacks_space()) {
+    auto successor = router()->roster().FindSuccessorWithRoom(std::chrono::steady_clock::now());
+    if (successor)
+      return BeginHandOver(*std::move(successor),
+                           "its disk is nearly full, and a standby has room");
+  }
+  disk_watch_.PostAfter(kCheckInterval, [this] { HandOverWhenDiskIsFull(); });
 }
 
 void Membership::PrepareStop() {
@@ -300,6 +314,8 @@ void Membership::OnChanged(const engine::ClusterView& view) {
       if (!status.ok()) parts.log->Warn("cluster_mark_not_saved", {{"reason", Message(status)}});
     });
   }
+  if (view.waits_for_space != before.waits_for_space)
+    parts_.readiness->SetWaitsForSpace(Readiness::Waiter::kStandby, view.waits_for_space);
   if (router_ == nullptr) return;
   router_->SetLease(view.has_lease);
   router_->link().Wake();

@@ -4,7 +4,8 @@
 // Makes a server a node of a cluster. It wires four things together: the journal, the
 // engine::ClusterNode (which applies the journal's records), the router (which forwards calls to
 // the owner), and the cluster's admin calls. It also logs changes of the cluster, and tells the
-// process when to take over, restart or exit.
+// process when to take over, restart or exit. An owner that refuses work for lack of disk space
+// hands over as soon as a standby has room.
 //
 // Threading: call this class on the thread that starts and stops the server. Any thread may use the
 // objects that its accessors return.
@@ -21,6 +22,7 @@
 #include "config/server_options.h"
 #include "engine/cluster/cluster_node.h"
 #include "env/executor.h"
+#include "env/thread_pool.h"
 #include "front/access/refusals.h"
 #include "front/cluster/copy_donor.h"
 #include "front/cluster/router.h"
@@ -129,7 +131,9 @@ class Membership final : private engine::ClusterListener {
   /// cluster of that name already exists.
   Status CheckFounding() const;
   void MakeDonor();
-  void BeginHandOver(std::string successor);
+  /// `reason` is a string constant.
+  void BeginHandOver(std::string successor, const char* reason);
+  void HandOverWhenDiskIsFull();
 
   const config::ServerOptions& options_;
   const Dependencies parts_;
@@ -149,6 +153,7 @@ class Membership final : private engine::ClusterListener {
   std::unique_ptr<admin::ClusterApi> api_;
   std::unique_ptr<front::cluster::CopyDonor> donor_;
   std::unique_ptr<CopyFetcher> fetcher_;
+  env::ThreadPool disk_watch_{{.name = "hand-over"}};  // last, because its job uses the others
 };
 
 }  // namespace sluice::server

@@ -2,6 +2,7 @@
 #include "server/readiness.h"
 
 #include "admin/explain/messages.h"
+#include "base/disk_reserve.h"
 #include "base/value_text.h"
 #include "telemetry/attempt_log.h"
 
@@ -54,7 +55,38 @@ void Readiness::End() {
 void Readiness::Update() {
   if (http_ == nullptr) return;
   http_->SetSpaceLow(is_space_low_);
-  net_->SetServing(is_active_ && !is_shard_waiting_ && !is_space_low_);
+  http_->SetWaitsForSpace(!space_waiters_.empty());
+  net_->SetServing(is_active_ && !is_shard_waiting_ && !is_space_low_ && space_waiters_.empty());
+}
+
+void Readiness::SetWaitsForSpace(Waiter waiter, bool is_waiting) {
+  const env::MutexLock lock(mutex_);
+  const bool has_waited = !space_waiters_.empty();
+  if (is_waiting) {
+    space_waiters_.insert(waiter);
+  } else {
+    space_waiters_.erase(waiter);
+  }
+  if (has_waited == !space_waiters_.empty()) return;
+  Update();
+  writer_.Post([this, waiter, is_waiting] {
+    if (!is_waiting) return log_.Info("disk_wait_ended");
+    log_.Error("disk_wait_began",
+               {{"reason", kWriteWaitsForSpace},
+                {"effect", waiter == Waiter::kStandby
+                               ? "this standby does not follow the owner, and cannot take over"
+                               : "nothing is delivered, and calls may fail"}});
+  });
+}
+
+bool Readiness::waits_for_space() const {
+  const env::MutexLock lock(mutex_);
+  return !space_waiters_.empty();
+}
+
+bool Readiness::lacks_space() const {
+  const env::MutexLock lock(mutex_);
+  return is_space_low_ || !space_waiters_.empty();
 }
 
 void Readiness::OnSpaceLow(bool is_low, const std::string& holders) {

@@ -9,6 +9,8 @@
 // Ownership: the log and the writer must outlive this object. The arguments of Begin must stay
 // alive until End.
 
+#include <set>
+
 #include "admin/http_api.h"
 #include "engine/engine.h"
 #include "env/executor.h"
@@ -55,6 +57,13 @@ class Readiness final : public engine::EngineListener {
   /// Pass true while this server is a new shard that may not serve yet, because not all shards have
   /// adopted its first shard list, which says which shard has which resource (shards/README.md).
   void SetShardWaiting(bool is_waiting);
+  enum class Waiter : std::uint8_t { kWrite, kStandby };
+  /// Pass true while a write waits for disk space, or a standby has stopped following for lack of
+  /// it.
+  void SetWaitsForSpace(Waiter waiter, bool is_waiting);
+  [[nodiscard]] bool waits_for_space() const;
+  /// Whether the server waits for space, or refuses new work for lack of it.
+  [[nodiscard]] bool lacks_space() const;
   /// Marks the server as stopping. After this call, the arguments of Begin are no longer used.
   void End();
   /// Logs the counts of rate-limited warnings that have not been reported yet. Call this after the
@@ -94,7 +103,8 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter job_notes_;
   telemetry::RemovalLog removals_;
   std::function<void()> on_damage_;
-  env::Mutex mutex_;
+  mutable env::Mutex mutex_;
+  std::set<Waiter> space_waiters_ ABSL_GUARDED_BY(mutex_);
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_active_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_shard_waiting_ ABSL_GUARDED_BY(mutex_) = false;

@@ -86,6 +86,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};
   stats.log_lines_dropped = context.host.log->lines_dropped();
+  stats.waits_for_space = context.readiness->waits_for_space();
   if (context.backup_schedule != nullptr) {
     stats.backup_failed = context.backup_schedule->has_failed();
     stats.backup_removal_failed = context.backup_schedule->has_removal_failed();

@@ -55,6 +55,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "Changes in the store that are durable only in the log."},
       {"sluice_disk_space_low", kGauge, "0 or 1", "",
        "1 while new work is refused because the disk is nearly full."},
+      {"sluice_disk_waiting", kGauge, "0 or 1", "",
+       "1 while a write waits for disk space, or a standby has stopped following for lack of it."},
       {"sluice_message_live_bytes", kGauge, "bytes", "",
        "Messages that a subscription, a snapshot or a retention setting can still deliver."},
       {"sluice_log_reclaimable_bytes", kGauge, "bytes", "",

@@ -66,6 +66,7 @@ struct UpkeepStats {
   std::optional<Time> work_missing_since = {};  // unset unless the restored data may lack work
   std::optional<Time> last_backup = {};         // unset if unknown; the epoch if there is no backup
   bool is_data_damaged = false;
+  bool waits_for_space = false;
   std::optional<Time> erasure_pending_since = {};  // unset if no erased data is left on the disk
   std::uint64_t log_lines_dropped = 0;
 };

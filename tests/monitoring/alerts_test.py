@@ -80,6 +80,7 @@ CASES = {}
 # Alerts that read one series of a running server: the metric, its labels, values that fire, and the nearest that don't.
 for alert, metric, labels, loud, quiet in [
         (critical("DiskNearlyFull"), "disk_space_low", {}, ALWAYS, brief(1)),
+        (critical("DiskFull"), "disk_waiting", {}, ALWAYS, brief(1)),
         (warning("Overloaded"), "commands_refused_total", {}, RISING, ONCE),
         (warning("Overloaded"), "commands_dropped_total", {}, RISING, ONCE),
         (warning("AccessRefused"), "access_refused_total", {"reason": "unauthenticated"}, steps(4), ONCE),

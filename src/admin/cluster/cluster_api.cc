@@ -29,6 +29,8 @@ std::string_view NameOfState(Standby::State state) {
       return "STANDBY";
     case Standby::State::kCatchingUp:
       return "CATCHING_UP";
+    case Standby::State::kDiskFull:
+      return "DISK_FULL";
     case Standby::State::kAbsent:
       break;
   }

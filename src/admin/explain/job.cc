@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "admin/explain/task.h"
 #include "base/value_text.h"
 #include "core/jobs/timetable.h"
 
@@ -30,6 +31,9 @@ std::pair<const char*, std::string> JobStatusAndSummary(const core::Job& job) {
     return {"PAUSED", "the job does not run until it is resumed with `sluice jobs resume`"};
   if (const auto& zone = job.definition->zone; !zone.ok())
     return {"FAILING", fmt::format("the job cannot be scheduled: {}", Message(zone.status()))};
+  if (job.is_stopped_for_disk && due <= job.copied_at.clock)
+    return {"OVERDUE", fmt::format("an attempt has been due since {}, but {}", TimeText(due),
+                                   kStoppedForDisk)};
   if (due < job.copied_at.clock - core::kOnTimeWithin) {
     return {"OVERDUE",
             fmt::format(

@@ -60,6 +60,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "FORWARDING";
     case MessageReason::kDiskSpace:
       return "DISK_SPACE";
+    case MessageReason::kDiskSlowdown:
+      return "DISK_SLOWDOWN";
     case MessageReason::kBehind:
       return "BEHIND";
     case MessageReason::kBeforeSubscription:
@@ -149,6 +151,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "the server's disk is full, so messages that have used up their delivery attempts "
              "wait to be moved to the dead letter topic, and are not delivered; free some disk "
              "space";
+    case MessageReason::kDiskSlowdown:
+      return std::string(kStoppedForDisk);
     case MessageReason::kBehind:
       return "it is behind " + Counted(wait.other, "unacknowledged message");
     case MessageReason::kRedrivenToOther:

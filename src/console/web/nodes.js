@@ -13,6 +13,7 @@ const ROLES = {
   OWNER: ['Owner', 'good'],
   STANDBY: ['Standby', 'good'],
   CATCHING_UP: ['Catching up', 'warn'],
+  DISK_FULL: ['Waiting for disk space', 'bad'],
   NEEDS_COPY: ['Needs a copy', 'warn'],
   AHEAD: ['Ahead of the journal', 'bad'],
   ABSENT: ['Absent', 'bad'],

@@ -200,8 +200,9 @@ struct Job {
   /// until the job's first attempt after the server has started.
   Time down_until = absl::InfinitePast();
   bool is_undeclared = false;  // whether the job has been removed from the configuration file
-  // The next two members are only set in the copies of a job that commands return.
+  // The remaining members are only set in the copies of a job that commands return.
   JobTime copied_at = {};
+  bool is_stopped_for_disk = false;  // whether a full disk has stopped all work
   std::vector<JobWarning> warnings = {};
 };
 

@@ -39,7 +39,7 @@ class ThreadedNode final : public ClusterNode {
     const env::MutexLock lock(backup_mutex_);
     member_->Stop();
     std::unique_ptr<Standby> standby = member_->TakeStandby();
-    if (standby == nullptr || !standby->Finish().ok()) return;
+    if (standby == nullptr || !standby->Sync().ok()) return;
     standby.reset();
     IgnoreError(store_->Flush(), "it only shortens the next start");
   }
@@ -55,7 +55,7 @@ class ThreadedNode final : public ClusterNode {
     member_ = std::make_unique<MemberThread>(
         member,
         MemberThread::Dependencies{*deps_.journal, *deps_.engine.clock, *deps_.random,
-                                   *deps_.listener},
+                                   *deps_.listener, *options_.log.space_reserve},
         std::move(standby));
     return member_->Start(*data);
   }

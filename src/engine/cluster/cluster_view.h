@@ -38,6 +38,10 @@ struct ClusterView {
   /// Whether the journal has lost frames that some node still has, so that an operator has to
   /// choose which history the cluster continues.
   bool needs_recovery = false;
+  /// Whether this standby has stopped following the journal, because its disk is full.
+  bool waits_for_space = false;
+  /// Whether this standby has so much free space that it could replace an owner whose disk is full.
+  bool has_room = false;
   friend bool operator==(const ClusterView&, const ClusterView&) = default;
 };
 

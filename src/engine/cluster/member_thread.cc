@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engine/lane/lane.h"
+#include "env/sleep.h"
 #include "env/thread_name.h"
 #include "journal/refusals.h"
 
@@ -68,10 +69,21 @@ void MemberThread::Run() {
     }
     if (member_.role() != Role::kJoining) Publish();
     const Duration wait = member_.NextDeadline() - Now();
+    const bool waits_for_space = WaitsForSpace();
     lock.Unlock();
     changed_.NotifyAll();
-    deps_.journal.Poll(std::clamp(wait, absl::ZeroDuration(), kReplicaSyncInterval), *this);
+    if (waits_for_space) {
+      env::SleepFor(kReplicaSyncInterval);
+    } else {
+      deps_.journal.Poll(std::clamp(wait, absl::ZeroDuration(), kReplicaSyncInterval), *this);
+    }
   }
+}
+
+// The store's writes would block this thread while a flush waits, so that counts too.
+bool MemberThread::WaitsForSpace() const {
+  return member_.role() == Role::kStandby && standby_ != nullptr &&
+         (standby_->replica().waits_for_space() || deps_.space_reserve.is_awaited());
 }
 
 // The journal may have lost the last acknowledged frames, so they are written to this disk first.
@@ -80,8 +92,7 @@ void MemberThread::ReportFailure() {
   if (!has_joined_) return;  // Start returns the error
   const Status failure = failure_;
   if (journal::refusal::IsMissingRecord(failure)) {
-    if (standby_ != nullptr)
-      IgnoreError(standby_->Finish().status(), "the process ends in any case");
+    if (standby_ != nullptr) IgnoreError(standby_->Sync(), "the process ends in any case");
     changed_.WaitFor(mutex_, kLastSealWaitMax, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
       return !has_unsealed_frames_;
     });
@@ -92,10 +103,12 @@ void MemberThread::ReportFailure() {
 
 Status MemberThread::Tick() {
   if (std::exchange(is_watch_due_, false)) member_.Watch();
-  member_.Tick();
+  if (!WaitsForSpace()) member_.Tick();  // it would take the owner's silence for a failure
   if (is_engine_stopping_ && !HasLease(Now() - kJournalWaitMax) && !has_left_) {
     return Unavailable("the journal is away, so this node stops without handing over");
   }
+  // An owner that waits for space hands over only if a standby has room (server/membership.h).
+  if (deps_.space_reserve.is_awaited()) heartbeats_since_frame_ = 0;
   if (heartbeats_since_frame_ >= kHeartbeatsWithoutFrameMax) {
     return Internal("the engine writes no frames any more: check the disk of this node");
   }
@@ -108,18 +121,21 @@ void MemberThread::Publish() {
   journal::RepairState repair = member_.repair_state();
   // An owner can read its raise from the journal before the append is confirmed. Listeners must not
   // hear of the new format until the engine uses it.
-  const ClusterView view{.secret = config.secret,
-                         .format = is_owner ? format_.load() : config.format,
-                         .epoch = config.epoch,
-                         .owner = member_.role() == Role::kOutOfSync ? "" : config.owner,
-                         .is_owner = is_owner,
-                         .has_lease = is_owner && HasLease(Now()),
-                         .offset = member_.end().link.offset,
-                         .foreign_records = member_.foreign_records(),
-                         .cluster_id = member_.data().position.cluster_id,
-                         .replica_state = repair.own.replica_state,
-                         .has_caught_up = member_.has_caught_up(),
-                         .needs_recovery = repair.NeedsRecovery()};
+  const ClusterView view{
+      .secret = config.secret,
+      .format = is_owner ? format_.load() : config.format,
+      .epoch = config.epoch,
+      .owner = member_.role() == Role::kOutOfSync ? "" : config.owner,
+      .is_owner = is_owner,
+      .has_lease = is_owner && HasLease(Now()),
+      .offset = member_.end().link.offset,
+      .foreign_records = member_.foreign_records(),
+      .cluster_id = member_.data().position.cluster_id,
+      .replica_state = repair.own.replica_state,
+      .has_caught_up = member_.has_caught_up(),
+      .needs_recovery = repair.NeedsRecovery(),
+      .waits_for_space = WaitsForSpace(),
+      .has_room = standby_ != nullptr && standby_->replica().disk_level() == DiskLevel::kAmple};
   {
     const env::MutexLock lock(view_mutex_);
     repair_state_ = std::move(repair);

@@ -39,6 +39,7 @@ class MemberThread final : public Replication,
     const env::Clock& clock;
     env::Random& random;
     ClusterListener& listener;
+    const env::SpaceReserve& space_reserve;
   };
 
   /// `standby` is null if the data is damaged.
@@ -97,6 +98,8 @@ class MemberThread final : public Replication,
   void OnAccepted(journal::Kind kind) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnFailed(const Status& status) override ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Status Tick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// Whether this standby has stopped following the journal, because its disk is full.
+  [[nodiscard]] bool WaitsForSpace() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }

@@ -2,28 +2,66 @@
 #include "engine/cluster/replica.h"
 
 #include <algorithm>
-#include <optional>
+#include <limits>
 #include <string>
+#include <utility>
+
+#include "base/disk_reserve.h"
 
 namespace sluice::engine {
 
+Replica::Replica(Recovered recovered, store::Store& store, std::uint64_t reserve_bytes)
+    : recovered_(std::move(recovered)), store_(store), reserve_bytes_(reserve_bytes) {
+  MeasureRoom();
+}
+
+void Replica::MeasureRoom() {
+  const DiskSpace space = MeasureDiskSpace(reserve_bytes_, *recovered_.log, store_);
+  disk_level_ = space.level;
+  room_bytes_ =
+      space.usable_bytes - std::min(space.usable_bytes, FreeBytesLeftByMoves(reserve_bytes_));
+}
+
 Status Replica::AppendFrame(const journal::Position& position, std::string_view frame) {
-  const std::string payload = WithJournalPosition(journal::EncodePosition(position), frame);
-  // Decoded first: a frame that this build cannot read must not get into the log.
-  SLUICE_ASSIGN_OR_RETURN(const DecodedFrame decoded, DecodeFrame(payload));
-  SLUICE_ASSIGN_OR_RETURN(const log::Position logged, recovered_.log->Append(payload));
-  unapplied_.push_back(BatchForStore(decoded, logged));
-  recovered_.checkpoint = decoded.checkpoint;
-  ++recovered_.checkpoint.epoch;
+  const bool is_behind_others = waits_for_space();
+  waiting_.push_back(WithJournalPosition(journal::EncodePosition(position), frame));
+  return is_behind_others ? Status() : AppendWaiting();
+}
+
+Status Replica::AppendWaiting() {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    const std::string& payload = waiting_.front();
+    const std::uint64_t bytes = 2 * payload.size();  // in the log and in the store
+    if (bytes > room_bytes_) break;
+    // Decoded first: a frame that this build cannot read must not get into the log.
+    SLUICE_ASSIGN_OR_RETURN(const DecodedFrame decoded, DecodeFrame(payload));
+    const StatusOr<log::Position> logged = recovered_.log->Append(payload);
+    if (absl::IsResourceExhausted(logged.status())) break;
+    SLUICE_RETURN_IF_ERROR(logged.status());
+    room_bytes_ -= bytes;
+    unapplied_.push_back(BatchForStore(decoded, *logged));
+    recovered_.checkpoint = decoded.checkpoint;
+    ++recovered_.checkpoint.epoch;
+  }
   return absl::OkStatus();
 }
 
 Status Replica::Sync() {
+  SLUICE_RETURN_IF_ERROR(AppendWaiting());
   SLUICE_RETURN_IF_ERROR(recovered_.log->Seal());
   for (const store::Batch& batch : std::exchange(unapplied_, {})) {
     SLUICE_RETURN_IF_ERROR(store_.Apply(batch));
   }
+  MeasureRoom();
   return absl::OkStatus();
+}
+
+Status Replica::SyncAll() {
+  room_bytes_ = std::numeric_limits<std::uint64_t>::max();
+  SLUICE_RETURN_IF_ERROR(Sync());
+  return waits_for_space()
+             ? ResourceExhausted("the disk has no space for the last frames of the journal")
+             : Status();
 }
 
 }  // namespace sluice::engine

@@ -31,8 +31,11 @@ class Standby {
   Status AppendFrame(const journal::Position& position, std::string_view frame);
   /// Syncs, flushes and compacts if that is due. Call it at least every kReplicaSyncInterval.
   Status Tick(const env::Clock& clock);
-  /// Brings the store up to date.
+  /// Stores the frames that the disk has room for, before the process ends.
+  Status Sync() { return replica_.Sync(); }
+  /// Brings the store up to date, for a takeover.
   StatusOr<Recovered> Finish();
+  [[nodiscard]] const Replica& replica() const { return replica_; }
 
  private:
   struct Work {

@@ -117,8 +117,7 @@ class JobLane::CommandRunner {
     for (auto each = m_.jobs().upper_bound(std::max(c.prefix, c.after));
          each != m_.jobs().end() && each->first.starts_with(c.prefix) && page.size() < c.count_max;
          ++each) {
-      if (!c.filter || c.filter(each->second, now_))
-        page.emplace_back(each->second).copied_at = now_;
+      if (!c.filter || c.filter(each->second, now_)) CompleteCopy(page.emplace_back(each->second));
     }
     return Result(std::move(page));
   }
@@ -138,8 +137,13 @@ class JobLane::CommandRunner {
                                     : core::CheckJobSigning(lane_.limits_, name, *job.request());
   }
 
+  void CompleteCopy(core::Job& copy) const {
+    copy.copied_at = now_;
+    copy.is_stopped_for_disk = lane_.context_.is_stopped_for_disk();
+  }
+
   [[nodiscard]] Reply WithTime(StatusOr<core::Job> job) const {
-    if (job.ok()) job->copied_at = now_;
+    if (job.ok()) CompleteCopy(*job);
     return job;
   }
 

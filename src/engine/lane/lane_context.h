@@ -11,6 +11,7 @@
 #include "engine/lane/outbox.h"
 #include "engine/lane/pending_reads.h"
 #include "engine/ledger/overlay.h"
+#include "engine/space/disk_space.h"
 
 namespace sluice::engine {
 
@@ -20,6 +21,9 @@ struct LaneContext {
   PendingReads& reads;
   Outbox& outbox;
   LaneHost& host;
+  const DiskLevel& disk;
+
+  [[nodiscard]] bool is_stopped_for_disk() const { return disk >= DiskLevel::kFull; }
 
   /// Empties `removals`, and reports each removal to the host once it is durable.
   void Report(core::Removals* removals) const {

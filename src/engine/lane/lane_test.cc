@@ -372,7 +372,7 @@ TEST_F(LaneTest, AFullDiskRefusesOnlyNewWork) {
   MakeQueue();
   Send(Create("a"));
   Settle();
-  lane_->set_is_space_low(true);
+  lane_->SetDiskSpace({.level = DiskLevel::kLow});
   const auto create = Send(Create("b"));
   const auto remove = Send(DeleteTask{TaskName{kQueue, "a"}});
   Settle();
@@ -380,10 +380,31 @@ TEST_F(LaneTest, AFullDiskRefusesOnlyNewWork) {
   EXPECT_TRUE(absl::IsResourceExhausted((*create)->status()));
   ASSERT_TRUE(remove->has_value());
   EXPECT_TRUE((*remove)->ok());
-  lane_->set_is_space_low(false);
+  lane_->SetDiskSpace({});
   const auto again = Send(Create("b"));
   Settle();
   EXPECT_TRUE((*again)->ok());
+}
+
+TEST_F(LaneTest, AFullDiskStopsAttemptsAndASpentOneAlsoTheErasureOfPurgedTasks) {
+  MakeQueue();
+  Send(Create("a", absl::ZeroDuration()));
+  Send(Create("b", absl::Seconds(1)));
+  Settle();
+  lane_->SetDiskSpace({.level = DiskLevel::kFull});
+  now_ += absl::Minutes(1);
+  const auto explained = Send(ExplainTask{TaskName{kQueue, "b"}});
+  Settle();
+  EXPECT_EQ(host_.attempts.size(), 1u);
+  EXPECT_EQ(std::get<core::Explanation>(explained->value().value()).waits.front().reason,
+            core::Wait::Reason::kDiskSlowdown);
+
+  lane_->SetDiskSpace({.level = DiskLevel::kSpent});
+  Send(PurgeQueue{kQueue});
+  EXPECT_TRUE(host_.reads.empty());
+  lane_->SetDiskSpace({.level = DiskLevel::kFull});
+  lane_->FinishRound(now_);
+  EXPECT_FALSE(host_.reads.empty());
 }
 
 TEST_F(LaneTest, TimeNeverGoesBackwards) {

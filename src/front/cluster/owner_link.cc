@@ -211,6 +211,8 @@ void OwnerLink::ReportIfDue(const engine::ClusterView& view) {
   report.set_version(options_.self.version);
   report.set_format_max(options_.self.format_max);
   report.set_offset(view.offset);
+  report.set_waits_for_space(view.waits_for_space);
+  report.set_has_room(view.has_room);
   route_->channel.Call(
       route_->Request(kReportPath, {}, kOwnerSilenceMax), net::ToGrpcPayload(report),
       [this, route = route_.get(), owner = view.owner](const net::GrpcStatus& status) {

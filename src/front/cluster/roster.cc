@@ -7,6 +7,7 @@ namespace sluice::front::cluster {
 
 Standby::State Standby::StateAt(env::MonotonicTime now) const {
   if (now - reported_at > kAbsentAfter) return State::kAbsent;
+  if (waits_for_space) return State::kDiskFull;
   return behind_records <= kCaughtUpRecordsMax ? State::kCaughtUp : State::kCatchingUp;
 }
 
@@ -39,6 +40,14 @@ Status Roster::CheckSuccessor(std::string_view address, env::MonotonicTime now) 
   }
   return FailedPrecondition("no standby{}{} has caught up; `sluice cluster` shows the nodes",
                             address.empty() ? "" : " at ", address);
+}
+
+std::optional<std::string> Roster::FindSuccessorWithRoom(env::MonotonicTime now) const {
+  for (const Standby& standby : List(now)) {
+    if (standby.has_room && standby.StateAt(now) == Standby::State::kCaughtUp)
+      return standby.node.address;
+  }
+  return std::nullopt;
 }
 
 Status Roster::CheckFormat(std::uint32_t format, env::MonotonicTime now) const {

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,13 +35,15 @@ struct NodeInfo {
 };
 
 struct Standby {
-  enum class State : std::uint8_t { kCaughtUp, kCatchingUp, kAbsent };
+  enum class State : std::uint8_t { kCaughtUp, kCatchingUp, kDiskFull, kAbsent };
 
   NodeInfo node;
   std::int64_t offset = 0;
   std::int64_t behind_records = 0;  // when it reported
   env::MonotonicTime reported_at;
   std::vector<std::string> differences = {};  // the keys of settings that are not the owner's
+  bool waits_for_space = false;               // these two as in engine::ClusterView
+  bool has_room = false;
 
   [[nodiscard]] State StateAt(env::MonotonicTime now) const;
 };
@@ -57,6 +60,8 @@ class Roster {
   /// Whether the standby at `address`, or any if that is empty, could take over at once.
   /// Errors: FAILED_PRECONDITION.
   Status CheckSuccessor(std::string_view address, env::MonotonicTime now) const;
+  /// Returns the address of a standby that could take over at once, and has room on its disk.
+  [[nodiscard]] std::optional<std::string> FindSuccessorWithRoom(env::MonotonicTime now) const;
   /// Whether all standbys that are present can read `format`. Errors: FAILED_PRECONDITION;
   /// UNAVAILABLE until all have had the time to report.
   Status CheckFormat(std::uint32_t format, env::MonotonicTime now) const;

@@ -192,7 +192,9 @@ void Router::Note(const wire::ReportRequest& report) {
                 .offset = report.offset(),
                 .behind_records = behind,
                 .reported_at = std::chrono::steady_clock::now(),
-                .differences = link_.Differences(report)});
+                .differences = link_.Differences(report),
+                .waits_for_space = report.waits_for_space(),
+                .has_room = report.has_room()});
 }
 
 }  // namespace sluice::front::cluster
