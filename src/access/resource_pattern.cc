@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "access/resource_pattern.h"
 
+#include <algorithm>
+
 namespace sluice::access {
 namespace {
 
@@ -48,6 +50,24 @@ StatusOr<ResourcePattern> ResourcePattern::Parse(std::string_view text) {
         "\"{}\" names no resources: write projects/P, a name below it, or * for everything", text);
   }
   return ResourcePattern(std::string(text), text.find('*') != std::string_view::npos);
+}
+
+bool ResourcePattern::Overlaps(const ResourcePattern& other) const {
+  std::string_view mine = text_;
+  std::string_view theirs = other.text_;
+  while (!mine.empty() && !theirs.empty()) {
+    const std::string_view a = TakeSegment(&mine);
+    const std::string_view b = TakeSegment(&theirs);
+    if (!a.contains('*') || !b.contains('*')) {
+      if (!FitsWildcards(a, b) && !FitsWildcards(b, a)) return false;
+      continue;
+    }
+    // The wildcards of each can take up whatever the other has between its own.
+    const std::size_t head = std::min(a.find('*'), b.find('*'));
+    const std::size_t tail = std::min(a.size() - a.rfind('*'), b.size() - b.rfind('*')) - 1;
+    if (!a.starts_with(b.substr(0, head)) || !a.ends_with(b.substr(b.size() - tail))) return false;
+  }
+  return true;
 }
 
 bool ResourcePattern::Covers(std::string_view resource) const {

@@ -25,6 +25,8 @@ class ResourcePattern {
 
   /// `resource`: a name, or empty for the server itself.
   [[nodiscard]] bool Covers(std::string_view resource) const;
+  /// Whether some resource is covered by both patterns.
+  [[nodiscard]] bool Overlaps(const ResourcePattern& other) const;
   [[nodiscard]] const std::string& text() const { return text_; }
   friend bool operator==(const ResourcePattern&, const ResourcePattern&) = default;
 

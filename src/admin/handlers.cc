@@ -115,6 +115,15 @@ std::string ResourceInBody(const Request& request, std::string_view field) {
   return front::ResourceOfRoute(request, rule);
 }
 
+HeaderLines HeaderLinesOf(const Context& api, std::string_view resource) {
+  const auto table = api.parts.secrets == nullptr ? nullptr : api.parts.secrets->headers();
+  if (table == nullptr) return std::nullopt;
+  std::vector<responses::HeaderLine> lines;
+  for (const dispatch::SecretHeader* line : table->For(resource))
+    lines.push_back({line->name, line->origin});
+  return lines.empty() ? HeaderLines() : std::move(lines);
+}
+
 // The URL of a push endpoint or a job can contain a secret, and error pages often quote the URL. A
 // caller who may not get the subscription or job therefore sees neither the URL nor the responses.
 
@@ -130,9 +139,11 @@ void ExplainJob(Context& api, const Request& request, const std::string& name,
   const ResponseAccess access =
       may_get ? ResponseAccessOf(api, request, name) : ResponseAccess::kDenied;
   SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name, /*needs_warnings=*/true}),
-                       respond, [may_get, access, respond](const core::Job& job) {
+                       respond, [&api, may_get, access, respond](const core::Job& job) {
                          responses::Job explanation = JobExplanation(job, access);
                          if (!may_get) explanation.url.reset();
+                         if (may_get && explanation.url)
+                           explanation.header_lines = HeaderLinesOf(api, job.name);
                          respond(OkResponse(explanation));
                        });
 }
@@ -240,6 +251,7 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
     const std::string_view resource = MessageExplainer::ResourceOf(*decoded);
     MessageAccess readable = SubscriptionAccessOf(api, request, resource);
     readable.may_peek = Allows(api, request, "sluice.messages.peek", resource);
+    if (readable.may_read_endpoint) readable.header_lines = HeaderLinesOf(api, resource);
     return api.messages.Explain(name, readable, respond);
   }
   const ResponseAccess responses = ResponseAccessOf(api, request, *decoded);
@@ -248,7 +260,8 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
                            : Allows(api, request, "sluice.resources.overview", "")
                                ? DiskState::kFullWithHolders
                                : DiskState::kFull;
-    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond, responses, disk);
+    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond, responses, disk,
+                        HeaderLinesOf(api, *decoded));
   }
   const StatusOr<TaskName> task = TaskName::Parse(*decoded);
   if (!task.ok()) return respond(ErrorResponse(task.status()));

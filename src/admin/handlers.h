@@ -27,6 +27,7 @@
 #include "admin/overview/overview.h"
 #include "admin/submit_all.h"
 #include "dispatch/outbound_policy.h"
+#include "dispatch/signing_secrets.h"
 #include "engine/engine.h"
 #include "env/executor.h"
 #include "env/thread_pool.h"
@@ -84,6 +85,7 @@ struct Dependencies {
   const ClusterApi* cluster = nullptr;  // Null if the server is not part of a cluster.
   const ShardApi* shards = nullptr;     // Null if the server is not a shard.
   dispatch::OutboundPolicy outbound_policy;
+  const dispatch::SigningSecrets* secrets = nullptr;  // May be null.
   /// `reset` and `request_stop` implement /reset and /shutdown. Both are null if the server has a
   /// data directory. `reset` blocks, and creates the resources of the configuration again. It
   /// returns an error message for each resource that could not be created.

@@ -11,6 +11,7 @@
 
 #include "admin/audit.h"
 #include "admin/delivery_guard.h"
+#include "admin/hidden_credentials.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"
 #include "front/sharding/shard_router.h"
@@ -77,9 +78,13 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
   telemetry::AuditLog* const audit = context_.parts.audit_log;
   const bool is_audited =
       audit != nullptr && match.route != nullptr && match.route->has(Route::kAudited);
+  net::HttpResponder reader =
+      match.route == nullptr || context_.parts.is_strict
+          ? std::move(client)
+          : HidingCredentials(request, match.route->rule, std::move(client));
   net::HttpResponder responder =
-      is_audited ? Audited(request, match.route->rule, *audit, std::move(client))
-                 : std::move(client);
+      is_audited ? Audited(request, match.route->rule, *audit, std::move(reader))
+                 : std::move(reader);
   std::optional<HttpResponse> response = CheckRequest(context_, request, match);
   if (!response.has_value()) {
     const ShardApi* const shards = context_.parts.shards;

@@ -10,7 +10,7 @@ sluice_library(sluice_dispatch
           app_engine.cc connection_pool.cc idle_limit.cc header_lines.cc host_pattern.cc
           http_client.cc http_connector.cc http_date.cc http_link.cc http_transfer.cc http_worker.cc ip_address.cc name_resolver.cc
           outbound_policy.cc proxy_table.cc push_sender.cc redirect.cc request_headers.cc retry_after.cc route_cache.cc
-          signing_secrets.cc stats.cc target.cc task_dispatcher.cc tls_handshake.cc token_exchange.cc
+          secret_headers.cc signing_secrets.cc stats.cc target.cc task_dispatcher.cc tls_handshake.cc token_exchange.cc
           tokens/key_ring.cc tokens/signing_key.cc tokens/token_issuer.cc uri_override.cc url.cc webhook_signature.cc
   DEPS sluice_access sluice_core sluice_env sluice_hmac sluice_net_http_client sluice_rs256 OpenSSL::SSL nlohmann_json::nlohmann_json
        absl::strings PkgConfig::IDN2 Threads::Threads)
@@ -27,7 +27,7 @@ sluice_test(dispatch_test SLOW
     http_client_test.cc push_sender_test.cc redirect_test.cc request_headers_test.cc stats_test.cc
     host_pattern_test.cc http_client_routes_test.cc outbound_policy_test.cc proxy_table_test.cc route_cache_test.cc
     http_date_test.cc idle_limit_test.cc http_client_pool_test.cc http_client_responses_test.cc retry_after_test.cc
-    task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc webhook_signature_test.cc
+    secret_headers_test.cc task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc webhook_signature_test.cc
   DEPS sluice_dispatch sluice_env_sim sluice_http_target)
 # Separate, because it replaces getaddrinfo for the whole process.
 sluice_test(dispatch_dns_test SOURCES dns_test.cc DEPS sluice_dispatch sluice_http_target)

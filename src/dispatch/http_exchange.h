@@ -93,6 +93,10 @@ class HttpExchange {
   /// same host can share connections. The hint need not be the final URL, but it must not change.
   [[nodiscard]] virtual std::string_view url_hint() const { return {}; }
 
+  /// Returns the name of the queue, job or subscription, which decides the request's header lines
+  /// (secret_headers.h).
+  [[nodiscard]] virtual std::string resource() const { return {}; }
+
   /// Returns whether the exchange has been cancelled. The client asks before it sends the request,
   /// and after HttpClient::EndCancelled. A cancelled exchange is finished with kConnectionFailed.
   [[nodiscard]] virtual bool IsCancelled() const { return false; }

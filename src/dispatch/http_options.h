@@ -19,6 +19,8 @@ class CertificateFiles;
 
 namespace sluice::dispatch {
 
+class SigningSecrets;
+
 struct HttpTransferOptions {
   bool is_tls_verified = true;
   /// The PEM file with the trusted certificates. If it is empty, the system's certificates are
@@ -26,6 +28,8 @@ struct HttpTransferOptions {
   std::string ca_file;
   /// The certificate to present to targets, or null for none. It must outlive the client.
   net::CertificateFiles* client_certificate = nullptr;
+  /// The source of header lines, or null for none. It must outlive the client.
+  const SigningSecrets* secrets = nullptr;
   /// The tracker of the failures that are this server's own fault. A copy of these options points
   /// to the same tracker, so several clients can share it.
   std::shared_ptr<LocalFailures> local_failures = std::make_shared<LocalFailures>();

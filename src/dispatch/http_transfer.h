@@ -7,8 +7,8 @@
 //
 // A "hop" is one request on the wire: the original request, or one that follows a redirect.
 //
-// A request contains only what the exchange specifies, the credentials in its URL, and the framing
-// headers such as Host and Content-Length.
+// A request contains only what the exchange specifies, the credentials in its URL, the header lines
+// for its origin, and the framing headers such as Host and Content-Length.
 //
 // Threading: a transfer is used by one thread.
 // Failure: every failure of a request is reported in its HttpResult.
@@ -19,6 +19,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dispatch/connection_pool.h"
 #include "dispatch/header_lines.h"
@@ -28,6 +29,7 @@
 #include "dispatch/local_failures.h"
 #include "dispatch/name_resolver.h"
 #include "dispatch/route_cache.h"
+#include "dispatch/secret_headers.h"
 #include "net/client/http_response_reader.h"
 #include "net/event_loop.h"
 #include "net/output.h"
@@ -88,6 +90,9 @@ class HttpTransfer final : private HttpLink::User, private net::Timer {
   /// Handles a connection that has failed before the request was sent.
   State ContinueUnsent(bool is_timeout, env::MonotonicTime now);
   State StartHop(env::MonotonicTime now);
+  /// A hop gets the header lines of the first hop's origin, unless it or an earlier hop has left
+  /// that origin.
+  void SetSecretHeaders();
   void RestartConnectTimeout(env::MonotonicTime now);
   State Connect(env::MonotonicTime now);
   void Send(env::MonotonicTime now);
@@ -133,6 +138,9 @@ class HttpTransfer final : private HttpLink::User, private net::Timer {
   env::MonotonicTime begun_at_;
   env::MonotonicTime deadline_;
   int redirects_left_ = 0;
+  std::shared_ptr<const SecretHeaders> secret_table_;  // as it was when the request began
+  std::vector<const SecretHeader*> secret_headers_;    // those of the first hop
+  bool has_left_origin_ = false;
 
   // The current hop.
   env::MonotonicTime connect_deadline_;  // never later than `deadline_`

@@ -112,6 +112,8 @@ class PushSender::Request final : public TokenExchange {
 
   [[nodiscard]] std::string_view url_hint() const override { return push_.target.endpoint; }
 
+  [[nodiscard]] std::string resource() const override { return push_.subscription.ToString(); }
+
   Status Describe(HttpRequestParts* parts) override {
     SLUICE_ASSIGN_OR_RETURN(parts->url, UrlForRequest(push_.target.endpoint));
     parts->method = core::HttpMethod::kPost;

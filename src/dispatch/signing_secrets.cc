@@ -12,6 +12,7 @@
 namespace sluice::dispatch {
 namespace {
 
+constexpr std::string_view kHeaderWord = "header";
 constexpr std::size_t kSigningSecretBytesMin = 24;
 constexpr std::size_t kSigningSecretBytesMax = 64;
 
@@ -30,7 +31,9 @@ StatusOr<std::string> DecodeSecret(const std::string& word) {
 
 Status AddSecretLine(std::span<const std::string> words, SecretTable* table) {
   if (words.size() < 3 || words.size() > 4) {
-    return InvalidArgument("expected NAME QUEUES SECRET [OLD_SECRET], separated by spaces");
+    return InvalidArgument(
+        "expected NAME QUEUES SECRET [OLD_SECRET] or header RESOURCES ORIGIN NAME: VALUE, "
+        "separated by spaces");
   }
   if (!core::IsSecretName(words[0])) {
     return InvalidArgument(
@@ -46,7 +49,7 @@ Status AddSecretLine(std::span<const std::string> words, SecretTable* table) {
     SLUICE_ASSIGN_OR_RETURN(std::string secret, DecodeSecret(word));
     line.secrets.push_back(std::move(secret));
   }
-  if (table->emplace(words[0], std::move(line)).second) return {};
+  if (table->signing.emplace(words[0], std::move(line)).second) return {};
   return InvalidArgument("an earlier line has the same name");
 }
 
@@ -60,7 +63,13 @@ StatusOr<SecretTable> ParseSecretTable(std::string_view file) {
     const std::vector<std::string> words =
         absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
     if (words.empty()) continue;
-    const Status status = AddSecretLine(words, &table);
+    // A signing secret may be named `header` too.
+    const bool is_header =
+        words[0] == kHeaderWord && (words.size() < 3 || !words[2].starts_with(kSecretPrefix));
+    const std::string_view text(line.data(), line.size());
+    const Status status =
+        is_header ? table.headers.Add(text.substr(text.find(kHeaderWord) + kHeaderWord.size()))
+                  : AddSecretLine(words, &table);
     if (!status.ok()) return InvalidArgument("line {}: {}", number, Message(status));
   }
   return table;
@@ -79,8 +88,16 @@ void SigningSecrets::Replace(SecretTable table) {
   auto other = std::make_shared<const SecretTable>(std::move(table));
   const env::MutexLock lock(mutex_);
   table_.swap(other);  // the old table is destroyed after the lock is released
-  std::erase_if(missing_since_,
-                [&table = *table_](const auto& each) { return table.contains(each.first); });
+  has_headers_ = !table_->headers.all().empty();
+  std::erase_if(missing_since_, [&table = table_->signing](const auto& each) {
+    return table.contains(each.first);
+  });
+}
+
+std::shared_ptr<const SecretHeaders> SigningSecrets::headers() const {
+  if (!has_headers_) return nullptr;
+  const env::MutexLock lock(mutex_);
+  return {table_, &table_->headers};
 }
 
 Duration SigningSecrets::NoteMissing(std::string_view name, Time now) const {
@@ -95,8 +112,8 @@ bool SigningSecrets::Has(std::string_view name, std::string_view resource) const
 std::shared_ptr<const SecretLine> SigningSecrets::Find(std::string_view name,
                                                        std::string_view queue) const {
   const env::MutexLock lock(mutex_);
-  const auto found = table_->find(name);
-  if (found == table_->end() || !found->second.queues.Covers(queue)) return nullptr;
+  const auto found = table_->signing.find(name);
+  if (found == table_->signing.end() || !found->second.queues.Covers(queue)) return nullptr;
   return {table_, &found->second};
 }
 

@@ -2,11 +2,13 @@
 #pragma once
 
 // The secrets with which requests are signed, and the keys that are derived from them. The secrets
-// come from a file, whose path is the setting dispatch.signing_secrets.
+// come from a file, whose path is the setting dispatch.signing_secrets. That file also has the
+// header lines of secret_headers.h.
 //
 // Threading: a table is immutable, and SigningSecrets is thread-safe.
 // Failure: error messages never quote the file, so they cannot reveal a secret.
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +16,7 @@
 
 #include "access/resource_pattern.h"
 #include "core/tasks/commands/sign_header.h"
+#include "dispatch/secret_headers.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
@@ -26,11 +29,13 @@ struct SecretLine {
   /// The decoded secrets. There is normally one; during a rotation, the old secret comes second.
   std::vector<std::string> secrets;
 };
-/// The lines of the file, by the name of their secret.
-using SecretTable = std::map<std::string, SecretLine, std::less<>>;
+struct SecretTable {
+  std::map<std::string, SecretLine, std::less<>> signing;  // by the name of the secret
+  SecretHeaders headers;
+};
 
 /// Parses the content of a secrets file, whose lines have the form
-/// `NAME QUEUES SECRET [OLD_SECRET]`.
+/// `NAME QUEUES SECRET [OLD_SECRET]` or `header RESOURCES ORIGIN NAME: VALUE`.
 /// Errors: INVALID_ARGUMENT, with the number of the invalid line.
 StatusOr<SecretTable> ParseSecretTable(std::string_view file);
 
@@ -52,12 +57,16 @@ class SigningSecrets final : public core::SecretDirectory {
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;
 
+  /// Returns the current header lines, or null if there are none.
+  [[nodiscard]] std::shared_ptr<const SecretHeaders> headers() const;
+
   /// Records that an attempt needs the secret `name`, which is missing. Returns the time since an
   /// attempt first found it missing. That time decides whether the failed attempt counts against
   /// the retry limits (local_failures.h).
   Duration NoteMissing(std::string_view name, Time now) const;
 
  private:
+  std::atomic<bool> has_headers_ = false;  // spares most servers a lock for each request
   mutable env::Mutex mutex_;
   std::shared_ptr<const SecretTable> table_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<SecretTable>();

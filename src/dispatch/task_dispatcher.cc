@@ -56,6 +56,10 @@ class TaskDispatcher::Attempt final : public TokenExchange {
 
   [[nodiscard]] std::string_view url_hint() const override { return start_.task.body->request.url; }
 
+  [[nodiscard]] std::string resource() const override {
+    return start_.job.empty() ? start_.queue.ToString() : start_.job;
+  }
+
   [[nodiscard]] bool IsCancelled() const override {
     return cancellations_->IsCancelled(start_.queue, generation_);
   }

@@ -30,7 +30,7 @@ TEST(SecretTable, AcceptsFilesAsEditorsSaveThem) {
        {"hooks * " + kSecret + "\r\n", "# note\r\n\r\n hooks\t*  " + kSecret + " # new\r\n"}) {
     const StatusOr<SecretTable> table = ParseSecretTable(file);
     ASSERT_TRUE(table.ok()) << table.status();
-    EXPECT_EQ(SecretText(table->at("hooks").secrets.at(0)), kSecret);
+    EXPECT_EQ(SecretText(table->signing.at("hooks").secrets.at(0)), kSecret);
   }
 }
 

@@ -9,12 +9,15 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/compatibility.h"
 #include "engine/client_wait.h"
 #include "front/access/call_access.h"
 #include "front/call_gate.h"
+#include "google/iam/v1/policy.pb.h"
 #include "sluice/status.h"
 
 namespace sluice::front {
@@ -92,6 +95,18 @@ class CallFlow {
     if (access_ == nullptr) return true;
     const access::Caller* const caller = context.call->caller();
     return caller != nullptr && access_->IsHeld(*caller, permission, context.resource, stored);
+  }
+
+  /// Whether `call` may read the credentials in the settings of `resource`, which takes the
+  /// permission to `update` it. `policy` is the stored policy of the resource. Google shows them to
+  /// every reader, and so does strict mode.
+  [[nodiscard]] bool MayReadCredentials(const Call& call, std::string_view update,
+                                        std::string_view resource, const std::string& policy,
+                                        const Compatibility& compatibility) const {
+    if (access_ == nullptr || compatibility.is_strict()) return true;
+    google::iam::v1::Policy stored;
+    return call.caller() != nullptr && stored.ParseFromString(policy) &&
+           access_->IsHeld(*call.caller(), update, resource, stored);
   }
 
  private:

@@ -54,9 +54,11 @@ struct Job {
   std::optional<std::string> last_success_time;
   std::optional<std::uint64_t> runs_skipped;
   std::optional<std::vector<JobSkip>> skips;
+  /// The header lines that apply. Only `explain` returns them.
+  std::optional<std::vector<HeaderLine>> header_lines;
   SLUICE_RESPONSE_FIELDS(name, now, status, summary, description, schedule, time_zone, method, url,
                          topic, next_runs, attempts, warnings, runs_succeeded, runs_failed,
-                         last_success_time, runs_skipped, skips);
+                         last_success_time, runs_skipped, skips, header_lines);
 };
 
 /// `jobs:preview`

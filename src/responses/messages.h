@@ -99,7 +99,9 @@ struct PushState {
   std::int64_t requests_open = 0;
   std::int64_t requests_allowed = 0;
   std::optional<FailedPush> last_failure;
-  SLUICE_RESPONSE_FIELDS(endpoint, requests_open, requests_allowed, last_failure);
+  /// The header lines that apply. Only `explain` returns them.
+  std::optional<std::vector<HeaderLine>> header_lines;
+  SLUICE_RESPONSE_FIELDS(endpoint, requests_open, requests_allowed, last_failure, header_lines);
 };
 
 struct DeadLetterPolicy {

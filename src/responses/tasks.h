@@ -565,6 +565,8 @@ struct Queue {
   std::int64_t recent_failures = 0;
   /// The User-Agent with which the queue sends HTTP tasks, if its option user-agent sets one.
   std::optional<std::string> user_agent;
+  /// The header lines that apply. Only `explain` returns them.
+  std::optional<std::vector<HeaderLine>> header_lines;
   std::optional<std::uint64_t> key_count;
   std::optional<std::vector<Key>> limited_keys;
   std::optional<std::uint64_t> failing_key_count;
@@ -581,8 +583,8 @@ struct Queue {
                          max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
                          executed_last_minute, dead_letters, status, warnings, configured_rate,
                          next_schedule_time, last_failure, recent_attempts, recent_failures,
-                         user_agent, key_count, limited_keys, failing_key_count, failing_keys,
-                         troubled_key_count, troubled_keys, rank, position, shard);
+                         user_agent, header_lines, key_count, limited_keys, failing_key_count,
+                         failing_keys, troubled_key_count, troubled_keys, rank, position, shard);
 };
 
 /// `dead-letters:list`

@@ -31,8 +31,14 @@ Status SigningFile::Apply(const env::FileWatch::Content& content) {
       content.ok() ? dispatch::ParseSecretTable(*content) : content.status();
   if (!table.ok())
     return InvalidArgument("dispatch.signing_secrets {}: {}", path_, Message(table.status()));
+  for (const dispatch::SecretHeader& line : table->headers.all()) {
+    log_.Info(
+        "header_line",
+        {{"resources", line.resources.text()}, {"origin", line.origin}, {"header", line.name}});
+  }
+  // DigestOfLines takes every `#` for a comment, but a header's value may contain one.
+  digest_ = DigestOfLines(*content) + table->headers.digest();
   secrets_.Replace(*std::move(table));
-  digest_ = DigestOfLines(*content);
   return {};
 }
 

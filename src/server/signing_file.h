@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the file of secrets with which deliveries are signed, and reloads it when it changes. Its
-// path is the setting dispatch.signing_secrets.
+// Reads the file of secrets with which deliveries are signed or authorized, and reloads it when it
+// changes. Its path is the setting dispatch.signing_secrets.
 //
 // Threading: call Load on the thread that starts and stops the server. Any thread may call the
 // other methods.

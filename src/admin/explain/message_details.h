@@ -25,6 +25,7 @@ struct MessageAccess {
   bool may_peek = false;
   /// Whether the caller may see the push endpoint, whose URL can contain a secret.
   bool may_read_endpoint = false;
+  HeaderLines header_lines = {};  // of the subscription
 };
 
 /// Returns the message's id, publish time, ordering key, data and attributes.

@@ -37,6 +37,7 @@ responses::Retention RetentionOf(const std::optional<Duration>& asked,
 responses::PushState PushStateOf(const core::SubscriptionExplanation& e, MessageAccess access) {
   responses::PushState result;
   if (access.may_read_endpoint) result.endpoint = e.resource.config.push->endpoint;
+  result.header_lines = access.header_lines;
   result.requests_open = e.pushes_open;
   result.requests_allowed = e.pushes_allowed;
   if (e.push_failure) result.last_failure = FailedPushOf(*e.push_failure, access.responses);

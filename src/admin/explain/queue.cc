@@ -315,9 +315,10 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
 }
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  const Respond& respond, ResponseAccess responses, DiskState disk) {
-  const auto render = [&engine, &worker, respond, responses,
-                       disk](const std::vector<engine::Reply>& replies) {
+                  const Respond& respond, ResponseAccess responses, DiskState disk,
+                  const HeaderLines& header_lines) {
+  const auto render = [&engine, &worker, respond, responses, disk,
+                       header_lines](const std::vector<engine::Reply>& replies) {
     for (const engine::Reply& reply : replies) {
       if (!reply.ok()) return respond(ErrorResponse(reply.status()));
     }
@@ -333,9 +334,10 @@ void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& 
                                     : "";
     FindMissingEventsTopic(queue, engine, worker,
                            [queue, own = stats.front().stats, now = engine.now(), respond,
-                            responses, disk, holders](std::string_view missing) {
+                            responses, disk, holders, header_lines](std::string_view missing) {
                              responses::Queue result =
                                  QueueResponse(queue, own, now, responses, missing);
+                             result.header_lines = header_lines;
                              if (disk != DiskState::kHasRoom)
                                result.warnings.push_back(FullDiskWarning(own, holders));
                              respond(OkResponse(result));

@@ -26,7 +26,7 @@ enum class DiskState : std::uint8_t { kHasRoom, kFull, kFullWithHolders };
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
                   const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied,
-                  DiskState disk = DiskState::kHasRoom);
+                  DiskState disk = DiskState::kHasRoom, const HeaderLines& header_lines = {});
 
 /// Describes a queue. If the queue publishes its events to a topic that does not exist, pass that
 /// topic's name as `missing_events_topic`, and the result has a warning about it. Only ExplainQueue

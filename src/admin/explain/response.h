@@ -8,12 +8,17 @@
 // Threading: the functions are pure, so any thread may call them.
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/kept_response.h"
 #include "responses/common.h"
 
 namespace sluice::admin {
+
+/// The header lines that apply to a resource, if any do.
+using HeaderLines = std::optional<std::vector<responses::HeaderLine>>;
 
 /// Whether the caller has the permission `sluice.responses.get` on the resource.
 enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };

@@ -10,6 +10,7 @@
 #include "api/http_rules.h"
 #include "base/json_codec.h"
 #include "base/printable.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "base/url_host.h"
 #include "base/value_text.h"
@@ -63,6 +64,7 @@ StatusOr<KeyProgress> ParseKeyProgress(const std::string& token, KeyAction actio
 
 /// The dispatcher applies the policy to every attempt. This refuses what it is sure to deny.
 Status CheckKeyUrl(const std::string& url, const dispatch::OutboundPolicy& policy) {
+  SLUICE_RETURN_IF_ERROR(CheckNotHidden(url, "url"));
   SLUICE_RETURN_IF_ERROR(api::CheckUrl(url, "url"));
   if (const std::string_view warning = TrailingSpaceWarning(url); !warning.empty())
     return InvalidArgument("url: {}", warning);

@@ -8,6 +8,7 @@
 #include "api/http_rules.h"
 #include "base/http_headers.h"
 #include "base/message_names.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "sluice/status.h"
 
@@ -106,6 +107,19 @@ StatusOr<core::JobMessage> DecodeJobMessage(scheduler::PubsubTarget& in,
   return message;
 }
 
+Status CheckNothingHiddenInJob(const scheduler::Job& job) {
+  const auto& http = job.http_target();
+  const auto& app_engine = job.app_engine_http_target();
+  for (const std::string* url :
+       {&http.uri(), &http.oidc_token().audience(), &app_engine.relative_uri()})
+    SLUICE_RETURN_IF_ERROR(CheckNotHidden(*url, "the job's URL or audience"));
+  for (const auto* headers : {&http.headers(), &app_engine.headers()}) {
+    for (const auto& header : *headers)
+      SLUICE_RETURN_IF_ERROR(CheckNotHidden(header.second, "a header of the job"));
+  }
+  return {};
+}
+
 void EncodePairs(const std::vector<core::Header>& pairs, StringMap* out) {
   for (const core::Header& each : pairs) (*out)[each.name] = each.value;
 }
@@ -125,6 +139,7 @@ Status InvalidJobField(std::string_view field, std::string_view rule) {
 
 Status DecodeJobTarget(scheduler::Job& job, const LocationName& location,
                        const Compatibility& compatibility, core::JobSettings* settings) {
+  SLUICE_RETURN_IF_ERROR(CheckNothingHiddenInJob(job));
   if (job.has_http_target()) {
     SLUICE_ASSIGN_OR_RETURN(settings->target,
                             DecodeHttpJob(*job.mutable_http_target(), compatibility));

@@ -11,6 +11,7 @@
 #include "api/pubsub/strict_rules.h"
 #include "api/time_codec.h"
 #include "base/ordering_label.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "base/url.h"
 #include "core/messages/filter.h"
@@ -137,6 +138,9 @@ StatusOr<std::optional<core::PushTarget>> DecodePush(const pubsub::PushConfig& i
     }
     return std::optional<core::PushTarget>();
   }
+  SLUICE_RETURN_IF_ERROR(CheckNotHidden(in.push_endpoint(), "push_config.push_endpoint"));
+  SLUICE_RETURN_IF_ERROR(
+      CheckNotHidden(in.oidc_token().audience(), "push_config.oidc_token.audience"));
   SLUICE_RETURN_IF_ERROR(CheckUrl(in.push_endpoint(), "push_config.push_endpoint"));
   if (!IsCallable(in.push_endpoint())) {
     return AtField("push_config.push_endpoint",

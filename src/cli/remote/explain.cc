@@ -119,6 +119,11 @@ std::string Retention(const responses::Retention& retention) {
                                 : fmt::format("{} (requested: {})", effective, requested);
 }
 
+void PrintHeaderLines(const std::optional<std::vector<responses::HeaderLine>>& lines) {
+  for (const responses::HeaderLine& line : OrEmpty(lines))
+    PrintLine("  requests to {} get the header {} from the secrets file", line.origin, line.header);
+}
+
 void PrintReceiver(const responses::Receiver& receiver) {
   if (receiver.kind != "stream") return;
   PrintLine("  stream from {}: {}{} messages outstanding{}", receiver.peer.value_or(""),
@@ -163,6 +168,7 @@ void PrintSubscription(const responses::Subscription& response) {
   }
   for (const responses::Receiver& receiver : OrEmpty(response.receivers)) PrintReceiver(receiver);
   const responses::PushState& push = OrEmpty(response.push);
+  PrintHeaderLines(push.header_lines);
   if (!OrEmpty(response.push_failures).empty()) {
     PrintFailedPushes(*response.push_failures);
   } else if (push.last_failure) {
@@ -180,6 +186,7 @@ void PrintQueue(const responses::Queue& response) {
             Counted(response.dead_letters, "dead letter"));
   PrintLine("  rate {} per second",
             RateText(response.effective_rate, response.max_dispatches_per_second));
+  PrintHeaderLines(response.header_lines);
   if (response.key_count)
     PrintLine("  {} (see `sluice keys list`)", Counted(*response.key_count, "key"));
   for (const responses::Key& key : OrEmpty(response.limited_keys)) {
@@ -214,6 +221,7 @@ void PrintJob(const responses::Job& job) {
   PrintReasons(job.warnings);
   PrintLine("  {} {}", job.method.value_or("publishes to"),
             job.url.value_or(job.topic.value_or("")));
+  PrintHeaderLines(job.header_lines);
   PrintLine("  schedule \"{}\" in {}", job.schedule, job.time_zone);
   PrintLine("  {} succeeded, {} failed, {} skipped", Counted(job.runs_succeeded, "run"),
             job.runs_failed, job.runs_skipped.value_or(0));

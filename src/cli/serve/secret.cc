@@ -53,8 +53,8 @@ StatusOr<std::string> DerivedSecret(const std::string& file, const std::string& 
   if (!text.ok()) return InvalidArgument("{}", Message(text.status()));
   const StatusOr<dispatch::SecretTable> table = dispatch::ParseSecretTable(*text);
   if (!table.ok()) return InvalidArgument("{}: {}", file, Message(table.status()));
-  const auto line = table->find(name);
-  if (line == table->end()) return NotFound("{} has no secret \"{}\"", file, name);
+  const auto line = table->signing.find(name);
+  if (line == table->signing.end()) return NotFound("{} has no secret \"{}\"", file, name);
   return dispatch::DeriveSigningKey(line->second.secrets.front(), label);
 }
 

@@ -73,35 +73,10 @@ class CredentialMask {
   /// Hides the whole value, since RedactCredential would leave a short one.
   std::string Hide(std::string_view value) {
     credentials_.append(value).append(" ");
-    return "[hidden]";
+    return std::string(kHidden);
   }
 
-  /// `url` may be relative. The user is hidden with the password, because it is often a token.
-  std::string HideInUrl(std::string_view url) {
-    std::string shown;
-    if (!url.starts_with('/')) {
-      const UrlParts parts = SplitUrl(url);
-      shown = parts.prefix;
-      if (const std::size_t at = parts.authority.rfind('@'); at != std::string_view::npos) {
-        const std::string_view user = parts.authority.substr(0, at);
-        shown += Hide(user.substr(user.find(':') + 1)) + "@";  // npos + 1 is 0
-      }
-      shown += parts.HostAndPort();
-      url = parts.rest;
-    }
-    const std::size_t mark = url.find('?');
-    std::vector<std::string> segments = absl::StrSplit(std::string(url.substr(0, mark)), '/');
-    std::ranges::replace_if(segments, LooksRandom, "[hidden]");
-    shown += absl::StrJoin(segments, "/");
-    if (mark == std::string_view::npos) return shown;
-    std::vector<std::string> parameters = absl::StrSplit(std::string(url.substr(mark + 1)), '&');
-    for (std::string& each : parameters) {
-      const std::size_t equals = each.find('=');
-      if (equals == std::string::npos || !IsCredentialParameter(each.substr(0, equals))) continue;
-      each = each.substr(0, equals + 1) + Hide(each.substr(equals + 1));
-    }
-    return shown + "?" + absl::StrJoin(parameters, "&");
-  }
+  std::string HideInUrl(std::string_view url) { return HideCredentialsInUrl(url, &credentials_); }
 
   /// Returns `text` without the credentials that were hidden so far.
   [[nodiscard]] std::string Redacted(std::string text) const {
@@ -110,19 +85,6 @@ class CredentialMask {
   }
 
  private:
-  // src/console/web/secrets.js has the same two rules.
-  static bool LooksRandom(const std::string& text) {
-    const auto has = [&text](bool (*kind)(unsigned char)) {
-      return std::ranges::any_of(text, kind);
-    };
-    return text.size() >= 20 &&
-           (has(absl::ascii_isdigit) || (has(absl::ascii_isupper) && has(absl::ascii_islower)));
-  }
-  static bool IsCredentialParameter(std::string name) {
-    absl::AsciiStrToLower(&name);
-    return IsCredentialHeader(name) || name == "sig" || name == "code";
-  }
-
   std::string credentials_;
 };
 

@@ -26,6 +26,8 @@ struct ResourceChange {
   Commands commands;
 };
 
+/// Refuses a header whose value has `${NAME}`, which would be sent as it stands.
+Status CheckNoVariables(const std::vector<core::Header>& headers);
 StatusOr<EntrySettings> SettingsOfEntry(const QueueDeclaration& entry,
                                         const core::TaskLimits& limits);
 [[nodiscard]] EntrySettings SettingsOfEntry(const SchemaDeclaration& entry);

@@ -180,6 +180,11 @@ class Planner {
 
   // Only the settings of a queue depend on the server's limits.
   StatusOr<EntrySettings> SettingsOf(const auto& entry) const { return SettingsOfEntry(entry); }
+  static StatusOr<EntrySettings> SettingsOf(const JobDeclaration& entry) {
+    if (const core::HttpRequest* const request = entry.definition.request())
+      SLUICE_RETURN_IF_ERROR(CheckNoVariables(request->headers));
+    return SettingsOfEntry(entry);
+  }
   StatusOr<EntrySettings> SettingsOf(const QueueDeclaration& entry) const {
     return SettingsOfEntry(entry, options_.limits);
   }

@@ -218,6 +218,17 @@ Status CheckCredentialsStay(const core::HttpTarget& fresh, const core::HttpTarge
 
 }  // namespace
 
+Status CheckNoVariables(const std::vector<core::Header>& headers) {
+  for (const core::Header& header : headers) {
+    if (!HasVariableReference(header.value)) continue;
+    return InvalidArgument(
+        "the header {} looks like ${{NAME}}, but Sluice expands no variables and would send that "
+        "text; for an API key, add a header line to the file dispatch.signing_secrets",
+        header.name);
+  }
+  return {};
+}
+
 SettingValues SettingsOfResource(const core::Queue& queue) {
   SettingValues values = SettingsOfTargets(queue.config.targets);
   const core::QueuePatch none;
@@ -239,6 +250,7 @@ SettingValues SettingsOfResource(const core::Queue& queue) {
 StatusOr<EntrySettings> SettingsOfEntry(const QueueDeclaration& entry,
                                         const core::TaskLimits& limits) {
   SLUICE_ASSIGN_OR_RETURN(const core::Queue fresh, FreshQueue(entry, limits));
+  SLUICE_RETURN_IF_ERROR(CheckNoVariables(fresh.config.targets.http().headers));
   EntrySettings settings{.fresh = SettingsOfResource(fresh)};
   SettingNames& named = settings.named;
   ForEachSetting(entry.settings, fresh.config,

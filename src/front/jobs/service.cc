@@ -5,9 +5,11 @@
 #include <array>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "api/errors.h"
 #include "api/jobs/job_targets.h"
 #include "api/pubsub/schema_cache.h"
+#include "front/access/hidden_credentials.h"
 #include "front/grpc_call.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/names.h"
@@ -53,13 +55,14 @@ StatusOr<engine::ListJobs> DecodeJobListing(const scheduler::ListJobsRequest& re
 
 /// Returns the id of the last job, or nothing on the last page.
 std::string EncodeJobPage(const std::vector<core::Job>& jobs, const engine::ListJobs& list,
-                          scheduler::ListJobsResponse* response) {
+                          scheduler::ListJobsResponse* response,
+                          absl::FunctionRef<void(const core::Job&, scheduler::Job*)> encode) {
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     if (i + 1 == list.count_max || bytes > kJobsPageBytes)
       return jobs[i - 1].name.substr(list.prefix.size());
     scheduler::Job* const added = response->add_jobs();
-    api::EncodeJob(jobs[i], added);
+    encode(jobs[i], added);
     bytes += added->ByteSizeLong();
   }
   return "";
@@ -103,13 +106,20 @@ void JobsService::AddTo(RestApi* rest) {
   ForEachMethod([&](const char* name, auto method) { rest->Add(service, name, this, method); });
 }
 
+void JobsService::ShowJob(const Context& context, const core::Job& job, scheduler::Job* out) const {
+  api::EncodeJob(job, out);
+  if (!flow_.MayReadCredentials(*context.call, "cloudscheduler.jobs.update", job.name, "",
+                                parts_.compatibility))
+    HideCredentialsOfJob(out);
+}
+
 void JobsService::Submit(const Context& context, engine::JobCommand command,
                          scheduler::Job* response) {
   SubmitCommand(*parts_.engine, flow_, context, std::move(command), kJobType,
                 [this, response](const Context& last, engine::Result& result) {
                   const core::Job& job = Expect<core::Job>(result);
                   last.call->change().resource = job.name;
-                  if (response != nullptr) api::EncodeJob(job, response);
+                  if (response != nullptr) ShowJob(last, job, response);
                   flow_.End(last, absl::OkStatus());
                 });
 }
@@ -161,7 +171,8 @@ void JobsService::ListJobs(scheduler::ListJobsRequest& request,
                 if (!list.ok()) return flow_.End(context, list.status());
                 const auto respond = [this, context, list = *list, &request,
                                       &response](const std::vector<core::Job>& jobs) {
-                  const std::string last = EncodeJobPage(jobs, list, &response);
+                  const std::string last = EncodeJobPage(
+                      jobs, list, &response, std::bind_front(&JobsService::ShowJob, this, context));
                   if (!last.empty())
                     response.set_next_page_token(
                         MakePageToken(ListingOfJobs(request), last, parts_.clock->Now()));

@@ -57,6 +57,8 @@ class JobsService {
   /// Serves a call that is one command about the job `name`. `response` may be null.
   void Serve(const Method& method, const std::string& name, Call& call, engine::JobCommand command,
              scheduler::Job* response);
+  /// Encodes `job` as the caller may see it.
+  void ShowJob(const Context& context, const core::Job& job, scheduler::Job* out) const;
   void Submit(const Context& context, engine::JobCommand command, scheduler::Job* response);
   StatusOr<engine::CreateJob> DecodeCreate(const Context& context,
                                            const scheduler::CreateJobRequest& request) const;

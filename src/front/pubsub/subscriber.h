@@ -4,6 +4,7 @@
 // The unary methods of google.pubsub.v1.Subscriber. See service.h.
 
 #include <atomic>
+#include <functional>
 #include <string>
 
 #include "core/messages/machine.h"
@@ -56,6 +57,9 @@ class SubscriberService : public PubsubService {
             Call& call);
 
  private:
+  /// Returns a function that encodes a subscription as the caller may see it.
+  [[nodiscard]] std::function<void(const core::Subscription&)> ShowTo(
+      const Call& call, pubsub::Subscription& response) const;
   /// The name of a new resource of `project`; a unique one if the client has given none.
   template <typename Name>
   StatusOr<Name> ReadNewName(std::string_view text, std::string_view project,

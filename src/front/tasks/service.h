@@ -133,6 +133,8 @@ class TasksService {
   template <typename Then>
   void WithTargets(const Context& context, QueueName queue, Then then);
 
+  /// Encodes `queue` as the caller may see it.
+  void ShowQueue(const Context& context, const core::Queue& queue, typename Api::Queue* out) const;
   void SubmitForQueue(const Context& context, engine::Command command,
                       typename Api::Queue& response);
   // For commands whose only argument is the name of a queue or a task.

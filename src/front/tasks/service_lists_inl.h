@@ -4,6 +4,7 @@
 // The list methods of the task service; included by service_versions.cc only.
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -66,15 +67,15 @@ StatusOr<QueueListing> DecodeListQueues(const typename Api::ListQueuesRequest& r
 
 // Encodes a page. Returns the cursor of the next page; empty if there is none. `stats` are in the
 // order of `queues`, but some may be missing.
-template <typename Response>
+template <typename Response, typename Encode>
 std::string EncodeQueuePage(const std::vector<core::Queue>& queues,
                             const std::vector<engine::NamedStats>& stats,
-                            const QueueListing& listing, Response& response) {
+                            const QueueListing& listing, Response& response, Encode encode) {
   const core::Queue* last = nullptr;
   auto next_stats = stats.begin();
   for (const core::Queue& queue : queues) {
     auto* out = response.add_queues();
-    EncodeQueue(queue, out);
+    encode(queue, out);  // before the filter, which must not reveal what is hidden
     if (next_stats != stats.end() && next_stats->name == queue.name) {
       EncodeQueueStats((next_stats++)->stats, out);
     }
@@ -160,8 +161,9 @@ void TasksService<Api>::ListQueues(typename Api::ListQueuesRequest& request,
       WithStats(next_context, needs_stats, std::move(names),
                 [this, now, &request, &response, listing = std::move(listing),
                  queues = std::move(queues)](const Context& last_context, const auto& stats) {
-                  const std::string last =
-                      internal::EncodeQueuePage(queues, stats, listing, response);
+                  const std::string last = internal::EncodeQueuePage(
+                      queues, stats, listing, response,
+                      std::bind_front(&TasksService::ShowQueue, this, last_context));
                   if (!last.empty()) {
                     response.set_next_page_token(
                         MakePageToken(internal::ListingOf<Api>(request), last, now));

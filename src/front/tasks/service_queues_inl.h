@@ -15,6 +15,7 @@
 #include "core/tasks/commands/google_rules.h"
 #include "core/tasks/commands/target_config.h"
 #include "core/tasks/flows/queue_options.h"
+#include "front/access/hidden_credentials.h"
 #include "front/access/order_question.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
@@ -124,11 +125,20 @@ StatusOr<engine::UpdateQueue> DecodeUpdateQueue(const typename Api::UpdateQueueR
 }  // namespace internal
 
 template <typename Api>
+void TasksService<Api>::ShowQueue(const Context& context, const core::Queue& queue,
+                                  typename Api::Queue* out) const {
+  EncodeQueue(queue, out);
+  if (!flow_.MayReadCredentials(*context.call, "cloudtasks.queues.update", out->name(),
+                                queue.policy.bytes, compatibility_))
+    HideCredentialsOfQueue(out);
+}
+
+template <typename Api>
 void TasksService<Api>::SubmitForQueue(const Context& context, engine::Command command,
                                        typename Api::Queue& response) {
   SubmitCommand(*engine_, flow_, context, std::move(command), kQueueType,
                 [this, &response](const Context& last_context, engine::Result& result) {
-                  EncodeQueue(Expect<core::Queue>(result), &response);
+                  ShowQueue(last_context, Expect<core::Queue>(result), &response);
                   flow_.End(last_context, absl::OkStatus());
                 });
 }
@@ -195,7 +205,7 @@ void TasksService<Api>::GetQueue(typename Api::GetQueueRequest& request,
             internal::EncodeOnlyOrder(queue, &response);
             return flow_.End(next_context, absl::OkStatus());
           }
-          EncodeQueue(queue, &response);
+          ShowQueue(next_context, queue, &response);
           WithStats(
               next_context, shown.has_stats, {queue.name},
               [this, &response, mask = shown.mask](const Context& last_context, const auto& stats) {
@@ -247,7 +257,7 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
               *engine_, flow_, next_context, std::move(create),
               [&request](absl::StatusCode) { return Subject{kQueueType, request.queue().name()}; },
               [this, &response](const Context& last_context, engine::Result& result) {
-                EncodeQueue(Expect<core::Queue>(result), &response);
+                ShowQueue(last_context, Expect<core::Queue>(result), &response);
                 flow_.End(last_context, absl::OkStatus());
               });
         };

@@ -6,6 +6,7 @@
 
 #include "api/errors.h"
 #include "api/http_rules.h"
+#include "base/redact.h"
 #include "core/tasks/commands/google_rules.h"
 #include "core/tasks/commands/target_config.h"
 
@@ -87,6 +88,15 @@ Status DecodeQueueTokens(const Target& target, const api::FieldSelection& select
   return absl::OkStatus();
 }
 
+Status CheckNothingHidden(const core::TargetPatch& patch) {
+  for (const core::Header& header : patch.headers.value_or(std::vector<core::Header>()))
+    SLUICE_RETURN_IF_ERROR(CheckNotHidden(header.value, "queue.http_target.header_overrides"));
+  for (const auto& part : {patch.path, patch.query})
+    SLUICE_RETURN_IF_ERROR(
+        CheckNotHidden(part.value_or("").value_or(""), "queue.http_target.uri_override"));
+  return CheckNotHidden(patch.oidc_audience.value_or(""), "queue.http_target.oidc_token.audience");
+}
+
 template <typename Target>
 Status DecodeHttpTarget(const Target& target, const api::FieldSelection& selection,
                         const Compatibility& compatibility, core::TargetPatch* patch) {
@@ -110,7 +120,8 @@ Status DecodeHttpTarget(const Target& target, const api::FieldSelection& selecti
       patch->headers->push_back({each.header().key(), each.header().value()});
     }
   }
-  return DecodeQueueTokens(target, selection, patch);
+  SLUICE_RETURN_IF_ERROR(DecodeQueueTokens(target, selection, patch));
+  return CheckNothingHidden(*patch);
 }
 
 template <typename Uri>

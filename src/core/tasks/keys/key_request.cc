@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/http_headers.h"
+#include "base/redact.h"
 #include "base/sluice_headers.h"
 #include "base/url_host.h"
 #include "core/tasks/flows/task_key.h"
@@ -38,15 +39,16 @@ const std::string& CurrentUrl(const HttpRequest& request, const KeySettings& key
 }
 
 std::shared_ptr<const TaskBody> WithKeySettings(std::shared_ptr<const TaskBody> task,
-                                                const KeySettings& key,
-                                                const QueueTargets& targets) {
+                                                const KeySettings& key, const QueueTargets& targets,
+                                                bool is_strict) {
   const bool is_moved = FollowsKeyUrl(task->request, key);
   if (!is_moved && key.sign.empty()) return task;
   auto changed = std::make_shared<TaskBody>(*task);
   HttpRequest& request = changed->request;
   if (is_moved && !IsSameOrigin(std::exchange(request.url, key.url), key.url, targets)) {
-    RemoveTaskHeader("Authorization", &request);
-    RemoveTaskHeader("Cookie", &request);
+    std::erase_if(request.headers, [is_strict](const Header& header) {
+      return StaysAtOrigin(header.name, is_strict);
+    });
   }
   if (!key.sign.empty()) {
     RemoveTaskHeader(kSignHeader, &request);

@@ -27,6 +27,7 @@ namespace sluice::core {
 /// returns `task` itself.
 [[nodiscard]] std::shared_ptr<const TaskBody> WithKeySettings(std::shared_ptr<const TaskBody> task,
                                                               const KeySettings& key,
-                                                              const QueueTargets& targets);
+                                                              const QueueTargets& targets,
+                                                              bool is_strict);
 
 }  // namespace sluice::core

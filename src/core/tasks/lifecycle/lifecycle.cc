@@ -70,7 +70,8 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   const bool is_forced = !admission;
   if (is_forced) admission = ForceAdmission(state, queue, flow, *task.body);
   std::shared_ptr<const TaskBody> sent =
-      WithKeySettings(task.body, flow.settings(), queue.queue.config.targets);
+      WithKeySettings(task.body, flow.settings(), queue.queue.config.targets,
+                      state.limits.compatibility.is_strict());
   const std::size_t bytes = BytesOf(task.body->request) * (sent == task.body ? 1 : 2);
   const SentRequest request{.start_time = now,
                             .bytes = static_cast<std::int64_t>(bytes),
