@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
-//   --clients tasks|messages|both|flows|jobs|full-disk   which APIs the simulated clients use
-//   --cluster                                            three nodes instead of one server
+//   --clients tasks|messages|both|flows|jobs|full-disk|results   which APIs the simulated clients
+//   use
+//   --cluster                                                    three nodes instead of one server
 
 #include <map>
 #include <string>
@@ -21,9 +22,10 @@ struct EngineSimulation {
   static constexpr const char* kAbout = "Runs the engine in a deterministic simulation.";
   static const std::map<std::string, Clients>& AllClients() {
     static const std::map<std::string, Clients> all = {
-        {"tasks", Clients::kTasks}, {"messages", Clients::kMessages},
-        {"both", Clients::kBoth},   {"flows", Clients::kFlows},
-        {"jobs", Clients::kJobs},   {"full-disk", Clients::kFullDisk}};
+        {"tasks", Clients::kTasks},    {"messages", Clients::kMessages},
+        {"both", Clients::kBoth},      {"flows", Clients::kFlows},
+        {"jobs", Clients::kJobs},      {"full-disk", Clients::kFullDisk},
+        {"results", Clients::kResults}};
     return all;
   }
 

@@ -10,6 +10,7 @@
 #include "sim/job_workload.h"
 #include "sim/message_workload.h"
 #include "sim/one_machine.h"
+#include "sim/result_workload.h"
 #include "sim/task_workload.h"
 #include "sim/workload.h"
 #include "sim/world.h"
@@ -41,6 +42,10 @@ class Simulation {
     }
     if (options.clients == Clients::kFullDisk) {
       workloads_.push_back(MakeFullDiskWorkload(world_, chaos_time_));
+      return;
+    }
+    if (options.clients == Clients::kResults) {
+      workloads_.push_back(MakeResultWorkload(world_, start_ + chaos_time_));
       return;
     }
     if (options.clients == Clients::kFlows) {

@@ -14,8 +14,8 @@ namespace sluice::sim {
 
 /// Which APIs the simulated clients use. Both share the lane, the log and the store. kFlows
 /// creates tasks for many receivers (flow_workload.h). kFullDisk uses both APIs on a disk that
-/// fills up (full_disk_workload.h).
-enum class Clients : std::uint8_t { kTasks, kMessages, kBoth, kFlows, kJobs, kFullDisk };
+/// fills up (full_disk_workload.h). kResults has queues that publish (result_workload.h).
+enum class Clients : std::uint8_t { kTasks, kMessages, kBoth, kFlows, kJobs, kFullDisk, kResults };
 
 struct SimulationOptions {
   bool is_verbose = false;  // prints every event

@@ -45,7 +45,12 @@ ServerOptions World::DrawServerOptions() {
   if (options_.sabotage == Sabotage::kDiscardDeadLetters)
     server.lane.message_limits.compatibility = Compatibility(/*is_strict=*/true);
   server.has_erasures = has_erasures();
-  if (options_.clients == Clients::kFullDisk) server.ScaleForFullDisk(random_);
+  if (has_small_disk()) server.ScaleForFullDisk(random_);
+  if (options_.clients == Clients::kFullDisk || options_.clients == Clients::kResults) {
+    // Every task that fails or expires must be found among the dead letters.
+    server.lane.limits.dead_letters_max = core::kNoLimit;
+    server.lane.limits.dead_letter_ttl = core::TaskLimits().dead_letter_ttl;
+  }
   return server;
 }
 

@@ -38,8 +38,10 @@ class World {
   [[nodiscard]] ServerOptions DrawServerOptions();
   /// Only every other run has erasures, because they leave few segments for ordinary compaction.
   /// On a full disk they would never finish.
-  [[nodiscard]] bool has_erasures() const {
-    return report_.seed % 2 == 0 && options_.clients != Clients::kFullDisk;
+  [[nodiscard]] bool has_erasures() const { return report_.seed % 2 == 0 && !has_small_disk(); }
+  [[nodiscard]] bool has_small_disk() const {
+    return options_.clients == Clients::kFullDisk ||
+           (options_.clients == Clients::kResults && report_.seed % 3 == 0);
   }
   [[nodiscard]] Receivers& receivers() { return receivers_; }
   [[nodiscard]] Time now() const { return loop_.now(); }

@@ -2,7 +2,7 @@
 #pragma once
 
 // The headers through which clients use Sluice's extensions of Cloud Tasks
-// (keys.md, history.md and signatures.md in docs/reference).
+// (keys.md, history.md, results.md and signatures.md in docs/reference).
 
 #include <array>
 #include <cstddef>
@@ -13,6 +13,7 @@ namespace sluice {
 // Headers of a task.
 inline constexpr std::string_view kKeyHeader = "Sluice-Key";
 inline constexpr std::string_view kKeyLimitsHeader = "Sluice-Key-Limits";
+inline constexpr std::string_view kReferenceHeader = "Sluice-Reference";
 // Header overrides of a queue.
 inline constexpr std::string_view kFlowControlHeader = "Sluice-Flow-Control";
 inline constexpr std::string_view kQueueOptionsHeader = "Sluice-Queue";
@@ -25,8 +26,9 @@ inline constexpr std::array kQueueSettingHeaders = {kFlowControlHeader, kQueueOp
                                                     kSignHeader};
 
 /// All of the above. Any other name that begins with `Sluice-` is probably a mistake.
-inline constexpr std::array kSluiceHeaders = {kKeyHeader, kKeyLimitsHeader, kFlowControlHeader,
-                                              kQueueOptionsHeader, kSignHeader};
+inline constexpr std::array kSluiceHeaders = {kKeyHeader,         kKeyLimitsHeader,
+                                              kFlowControlHeader, kQueueOptionsHeader,
+                                              kSignHeader,        kReferenceHeader};
 
 /// Sluice sends it with a manual run of a job. Its value is the number of the run.
 inline constexpr std::string_view kManualRunHeader = "X-Sluice-Manual-Run";

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
+#include <utility>
 
 #include "base/duration_text.h"
 #include "base/text.h"
@@ -51,6 +53,23 @@ StatusOr<double> ParseDouble(std::string_view text, double min, double max) {
     return InvalidArgument("{} is outside {} to {}", *value, min, max);
   }
   return *value;
+}
+
+StatusOr<double> ParseRate(std::string_view text, double min, double max) {
+  constexpr std::pair<std::string_view, double> kSecondsByUnit[] = {
+      {"", 1}, {"/s", 1}, {"/m", 60}, {"/h", 3600}, {"/d", 86'400}};
+  const std::string_view number = text.substr(0, text.find('/'));
+  const auto* const unit = std::ranges::find(kSecondsByUnit, text.substr(number.size()),
+                                             &std::pair<std::string_view, double>::first);
+  const StatusOr<double> count = ParseDouble(number, std::numeric_limits<double>::lowest(),
+                                             std::numeric_limits<double>::max());
+  if (unit == std::end(kSecondsByUnit) || !count.ok()) {
+    return InvalidArgument(
+        "\"{}\" is not a rate such as 5/s, 260/m, 100/h or 2000/d, or a number per second", text);
+  }
+  const double rate = *count / unit->second;
+  if (rate >= min && rate <= max) return rate;
+  return InvalidArgument("{} is outside {} to {} per second", text, min, max);
 }
 
 StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration max) {

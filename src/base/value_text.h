@@ -25,6 +25,10 @@ StatusOr<std::int64_t> ParseInteger(std::string_view text, std::int64_t min, std
 /// Finite numbers only.
 StatusOr<double> ParseDouble(std::string_view text, double min, double max);
 
+/// `5/s`, `260/m`, `100/h`, `2000/d`, or a plain number per second. Returns the rate per second,
+/// which `min` and `max` limit.
+StatusOr<double> ParseRate(std::string_view text, double min, double max);
+
 /// A number and a unit, or several in a row: `10s`, `250ms`, `1h30m`, `10d`.
 /// Units: us, ms, s, m, h, d. A bare `0` is zero; any other bare number is refused.
 StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration max);
@@ -49,6 +53,9 @@ inline auto IntegerIn(std::int64_t min, std::int64_t max) {
 }
 inline auto DoubleIn(double min, double max) {
   return [=](std::string_view text) { return ParseDouble(text, min, max); };
+}
+inline auto RateIn(double min, double max) {
+  return [=](std::string_view text) { return ParseRate(text, min, max); };
 }
 inline auto DurationIn(Duration min, Duration max) {
   return [=](std::string_view text) { return ParseDuration(text, min, max); };

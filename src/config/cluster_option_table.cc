@@ -70,11 +70,9 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),
                              "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
                              &ServerOptions::cluster, &ClusterOptions::retention));
-  add(IntegerOption(
-      "cluster.format", kFormatOldestWritten, kFormatNewest,
-      "Newest data format that this node accepts, and the format of any cluster that it creates. "
-      "The lowest value is 7.",
-      &O::cluster, &C::format));
+  add(IntegerOption("cluster.format", kFormatOldestWritten, kFormatNewest,
+                    "Newest data format that this node accepts. The lowest value is 7.",
+                    &O::cluster, &C::format));
   add(TextOption("cluster.ca", "FILE",
                  "CA certificates (PEM) for verifying the other nodes. Defaults to the system's CA "
                  "certificates.",

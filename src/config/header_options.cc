@@ -48,6 +48,8 @@ constexpr HeaderOption kHeaderOptions[] = {
      "them"},
     {"events", "events", kQueueOptionsHeader, "events", StoredAs::kValue, "TOPIC",
      "Topic in the queue's project for events about failing keys and dead letters"},
+    {"results", "results", kQueueOptionsHeader, "results", StoredAs::kValue, "TOPIC",
+     "Topic in the queue's project that gets the response of each task that succeeds"},
     {"no_retry", "no-retry", kQueueOptionsHeader, "no-retry", StoredAs::kList, "STATUS,...",
      "HTTP statuses that make a task a dead letter at once, such as 410,422"},
     {"jitter", "jitter", kQueueOptionsHeader, "jitter", StoredAs::kSwitch, "true|false",
@@ -131,7 +133,7 @@ StatusOr<std::string> ParseHeaderOption(const HeaderOption& option, std::string_
   if (text.find_first_of(kWordSeparators) != std::string_view::npos) {
     return InvalidArgument("\"{}\" must not contain spaces", Printable(text.substr(0, 100)));
   }
-  std::string value(text);
+  std::string value = option.word == "rate" ? core::RateForHeader(text) : std::string(text);
   SLUICE_RETURN_IF_ERROR(
       core::ParseQueueOptions(WithHeaderOptions({}, {{&option, value}})).status());
   return value;

@@ -29,8 +29,8 @@ void AddTaskLimits(std::vector<Option>* table) {
   using O = ServerOptions;
   using L = core::TaskLimits;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
-  add(NumberOption("limits.dispatches_per_second_max", 0.001, 1e9, "Maximum rate limit of a queue.",
-                   &O::limits, &L::dispatches_per_second_max));
+  add(RateOption("limits.dispatches_per_second_max", 0.001, 1e9, "Maximum rate limit of a queue.",
+                 &O::limits, &L::dispatches_per_second_max));
   add(IntegerOption("limits.concurrent_dispatches_max", 1, 1'000'000,
                     "Maximum concurrency limit of a queue.", &O::limits,
                     &L::concurrent_dispatches_max));

@@ -74,10 +74,10 @@ Option IntegerOption(std::string_view key, std::int64_t min, std::int64_t max,
 }
 
 template <typename... Path>
-Option NumberOption(std::string_view key, double min, double max, std::string_view help,
-                    Path... path) {
+Option RateOption(std::string_view key, double min, double max, std::string_view help,
+                  Path... path) {
   return MakeOption(
-      key, OptionKind::kValue, "NUMBER", help, DoubleIn(min, max),
+      key, OptionKind::kValue, "RATE", help, RateIn(min, max),
       [](double value) { return fmt::format("{}", value); }, path...);
 }
 

@@ -80,25 +80,9 @@ StatusOr<std::int64_t> ParseRetryLimit(std::string_view text) {
   return retries + 1;
 }
 
-/// `5/s`, `10/m`. Zero needs no unit; it is stored and pauses the queue in FinishQueue.
-StatusOr<double> ParseRate(std::string_view text) {
-  if (text == "0") return 0.0;
-  const std::size_t slash = text.find('/');
-  const std::string unit(slash == std::string_view::npos ? "" : text.substr(slash + 1));
-  const StatusOr<Duration> span =
-      ParseDuration("1" + unit, absl::ZeroDuration(), absl::InfiniteDuration());
-  const StatusOr<double> count = ParseDouble(text.substr(0, slash), 0, kRateMax);
-  if (unit.size() != 1 || !span.ok() || !count.ok()) {
-    return InvalidArgument(
-        "\"{}\" is not a rate such as 5/s, 10/m, 100/h or 2000/d; for a plain number per second, "
-        "use {}",
-        text, kRate);
-  }
-  const double rate = *count / absl::ToDoubleSeconds(*span);
-  if (rate > 0 && rate < kRateMin) {
-    return InvalidArgument("{} is below the minimum of {} per second", text, kRateMin);
-  }
-  return rate;
+/// Zero is stored, and pauses the queue in FinishQueue.
+StatusOr<double> ParseRateOrZero(std::string_view text) {
+  return ParseRate(text, 0, 0).ok() ? 0.0 : ParseRate(text, kRateMin, kRateMax);
 }
 
 Status SetName(QueueDraft& draft, std::string_view text) {
@@ -228,8 +212,9 @@ std::vector<QueueSetting> MakeSettings() {
               "Settings for a common use, as with `sluice queues create --preset`. Other keys take "
               "precedence.",
               SetPreset),
-      Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
-              Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
+      Setting(kRate, "RATE",
+              "Rate limit: attempts per second including retries, or a rate such as 260/m.",
+              Store(RateIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
       Setting(kBurst, "N",
               "Number of attempts that can start at once after the queue has been idle. By "
               "default, Sluice derives it from the rate.",
@@ -273,7 +258,7 @@ std::vector<QueueSetting> MakeSettings() {
 std::vector<QueueSetting> MakeSynonyms() {
   return {
       Synonym("rate", "N/s, N/m, N/h, N/d", "The rate limit. 0/s pauses the queue.", kRate,
-              Store(ParseRate, &QueuePatch::max_dispatches_per_second)),
+              Store(ParseRateOrZero, &QueuePatch::max_dispatches_per_second)),
       Synonym("bucket_size", "N", "`max_burst_size`. Setting it to 0 is like leaving it out.",
               kBurst, Store(IntegerIn(0, kInt32Max), &QueuePatch::max_burst_size)),
       Synonym("max_concurrent_requests", "N",

@@ -120,8 +120,12 @@ Status CheckReferences(const shards::ShardList& list, const std::string& name,
 
 Status CheckReferences(const shards::ShardList& list, const QueueName& name,
                        const std::vector<core::Header>& overrides) {
-  const std::string topic = core::EventsTopicIn(name.location.project, overrides);
-  return topic.empty() ? Status() : list.CheckReference(name.ToString(), "events topic", topic);
+  const core::QueueTopics topics = core::TopicsIn(name.location.project, overrides);
+  for (const auto& [what, topic] :
+       {std::pair("events topic", topics.events), std::pair("results topic", topics.results)}) {
+    if (!topic.empty()) SLUICE_RETURN_IF_ERROR(list.CheckReference(name.ToString(), what, topic));
+  }
+  return {};
 }
 
 }  // namespace sluice::config

@@ -97,6 +97,7 @@ sluice_library(sluice_core
     tasks/keys/key_request.cc
     tasks/lifecycle/dead_letters.cc
     tasks/lifecycle/disk_room.cc
+    tasks/lifecycle/results.cc
     tasks/lifecycle/expiry.cc
     tasks/lifecycle/history.cc
     tasks/lifecycle/lifecycle.cc

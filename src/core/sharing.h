@@ -61,6 +61,11 @@ class Capacity {
   [[nodiscard]] bool is_reserve_reached() const {
     return IsInReserve(&Load::slots) || IsInReserve(&Load::bytes);
   }
+  /// Returns whether a larger part of the bytes is in use than of the slots.
+  [[nodiscard]] bool is_short_of_bytes() const {
+    return static_cast<double>(used_.bytes) / static_cast<double>(limit_.bytes) >
+           static_cast<double>(used_.slots) / static_cast<double>(limit_.slots);
+  }
   /// Returns whether `held`, the load that one receiver has in flight, is at most `share` times the
   /// free capacity.
   [[nodiscard]] bool IsWithinShare(const Load& held, std::int64_t share) const;

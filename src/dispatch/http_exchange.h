@@ -7,11 +7,13 @@
 // Threading: Describe and Finished run on one of the client's threads and must not block.
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/kept_response.h"
+#include "core/tasks/attempts/result.h"
 #include "core/tasks/model.h"
 #include "dispatch/header_lines.h"
 #include "sluice/status.h"
@@ -45,6 +47,9 @@ struct HttpRequestParts {
   /// idle for long, because they may be broken.
   bool is_last_attempt = false;
   bool has_token = false;
+  /// Whether a 2xx response is returned whole, so that API clients will see it. The request then
+  /// goes only to a destination whose responses they may see.
+  bool wants_result = false;
   // If Describe fails through the server's own fault, it sets one of the next two fields.
   // `lacks_token` means that the token could not be issued. `secret_missing_for` says how long a
   // signing secret has been missing.
@@ -64,10 +69,11 @@ struct HttpResult {
   /// The delay in the Retry-After header of a response with a status of 300 or more, or else zero.
   Duration retry_after = absl::ZeroDuration();
   /// A description of the failure in printable ASCII, at most kMessageBytesMax bytes long. It is
-  /// empty for kResponse.
+  /// empty for kResponse, unless `is_result_lost` is set.
   std::string message;
   Duration latency;
-  /// The part of the response that is kept for operators. It is null if the status is below 300.
+  /// The part of the response that is kept for operators. It is null if the status is below 300,
+  /// unless the request wants a result.
   core::SharedResponse response = nullptr;
   /// Whether nothing was sent because the host has no DNS address or accepts no connection.
   bool is_unreachable = false;
@@ -81,6 +87,9 @@ struct HttpResult {
   /// the scheme, host and port of the last request. The path and query are left out because they
   /// come from a response, and reading responses needs a permission.
   std::string url = {};
+  /// If the request wants a result and the status is 2xx, exactly one of these two is set.
+  std::shared_ptr<const core::WholeResponse> result = nullptr;
+  bool is_result_lost = false;
 };
 
 inline constexpr std::size_t kMessageBytesMax = 512;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "base/compatibility.h"
+#include "core/tasks/attempts/result.h"
 #include "dispatch/local_failures.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
@@ -42,9 +43,11 @@ struct HttpTransferOptions {
   /// should not normally see. If false, a response is kept only if its destination is public or
   /// explicitly allowed (OutboundPolicy::ExposesResponses).
   bool keeps_private_responses = false;
+  /// The same for results. If false, a request that wants one is not sent to other destinations.
+  bool allows_private_results = false;
   /// How many bytes of a response body are read. Whatever is not kept is discarded. If a body is
   /// longer than this limit, the connection is closed.
-  std::size_t response_body_bytes_max = 1u << 20;
+  std::size_t response_body_bytes_max = core::kResultBytesMax;
   std::size_t response_head_bytes_max = 256u << 10;
   /// The number of redirects to follow, at most kRedirectsMax. With 0, a redirect is a response
   /// like any other.

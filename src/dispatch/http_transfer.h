@@ -95,6 +95,8 @@ class HttpTransfer final : private HttpLink::User, private net::Timer {
   void SetSecretHeaders();
   void RestartConnectTimeout(env::MonotonicTime now);
   State Connect(env::MonotonicTime now);
+  /// Gives up the connection if the request's result would expose a private address.
+  bool EndIfResultIsPrivate(env::MonotonicTime now);
   void Send(env::MonotonicTime now);
   /// Returns whether the address may be the reason why the request was not sent, so that another
   /// address of the host is worth trying.
@@ -106,11 +108,13 @@ class HttpTransfer final : private HttpLink::User, private net::Timer {
   bool ApplyRedirect();
   void ReportUnfollowedRedirect(std::string_view location) const;
   void SetResult(bool is_timeout);
+  void TakeWholeResponse(bool is_timeout);
   void SetNotSent(bool is_timeout);
   /// Explains why a request that was sent has no response.
   [[nodiscard]] std::string_view WhyNoResponse() const;
   [[nodiscard]] core::SharedResponse KeepResponse() const;
-  [[nodiscard]] bool MayKeepResponse() const;
+  /// Returns whether API clients may see the responses of the present connection.
+  [[nodiscard]] bool IsDestinationExposed() const;
   void SetTimedOut();
   [[nodiscard]] bool is_first_hop() const;
   void SetHopFailure(std::string_view why);

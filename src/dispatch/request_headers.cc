@@ -178,6 +178,7 @@ Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers
     headers->Remove(kFlowControlHeader);
     headers->Remove(kQueueOptionsHeader);
   }
+  if (attempt.wants_result) headers->Remove(kReferenceHeader);
   const std::string& trace = body.request.trace_parent;
   if (!trace.empty() && !headers->Has(kTraceParentHeader)) {
     SLUICE_RETURN_IF_ERROR(headers->Add(kTraceParentHeader, trace));

@@ -35,6 +35,8 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
   outcome.is_local = result.is_local;
   outcome.repeat_after = result.repeat_after;
   outcome.url = std::move(result.url);
+  outcome.result = std::move(result.result);
+  outcome.is_result_lost = result.is_result_lost;
   return outcome;
 }
 
@@ -71,6 +73,7 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     parts->deadline = target.deadline;
     parts->may_redirect = target.may_redirect;
     parts->is_last_attempt = start_.may_be_last || !start_.job.empty();
+    parts->wants_result = start_.wants_result;
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));
     if (start_.is_manual_run && !targets_->compatibility.is_strict()) {

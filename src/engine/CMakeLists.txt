@@ -6,7 +6,7 @@ sluice_library(sluice_engine
     require.cc
     cluster/cluster_node.cc cluster/member_thread.cc cluster/replica.cc cluster/standby.cc
     lane/engine_time.cc lane/job_lane.cc lane/lane.cc lane/late_work.cc lane/message_lane.cc lane/outbox.cc
-    lane/pending_reads.cc lane/publish_times.cc lane/queue_events.cc lane/task_lane.cc
+    lane/pending_reads.cc lane/publish_times.cc lane/queue_events.cc lane/result_lane.cc lane/task_lane.cc
     ledger/history_reads.cc ledger/key_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
     ledger/message_reads.cc ledger/overlay.cc ledger/read_ahead.cc ledger/reads.cc ledger/store_ledger.cc
     ledger/recent_keys.cc ledger/task_cache.cc ledger/task_history.cc

@@ -51,12 +51,12 @@ TEST_F(RealEngineTest, AcknowledgedTasksSurviveARestart) {
   EXPECT_TRUE(absl::IsAlreadyExists(Call(*engine, Create("t7")).status()));
 }
 
-TEST_F(RealEngineTest, ASingleServerStatesTheNewestFormatInItsData) {
+TEST_F(RealEngineTest, ASingleServerStatesTheOldestFormatThatItWrites) {
   Open(root_ + "/data").reset();
   const auto stopped = store::OpenRocksDb({.path = root_ + "/data/" + kStoreDirName});
   ASSERT_TRUE(stopped.ok()) << stopped.status();
   const std::string meta = (*stopped)->GetFlushed(store::kMetaKey)->value_or("");
-  EXPECT_EQ(DecodeMeta(meta)->checkpoint.data_format, kFormatNewest);
+  EXPECT_EQ(DecodeMeta(meta)->checkpoint.data_format, kFormatOldestWritten);
 }
 
 TEST_F(RealEngineTest, ABatchSurvivesWithItsOperation) {

@@ -56,13 +56,14 @@ class CallFlow {
     });
   }
 
-  /// Runs `work(context)` if the caller may publish to `topic` or that is empty, and otherwise ends
+  /// Runs `work(context)` if the caller may make `queue` publish to `topics`, and otherwise ends
   /// the call.
   template <typename Work>
-  void IfMayPublish(const Context& context, std::string topic, Work work) {
-    if (access_ == nullptr || topic.empty()) return work(context);
-    const AccessQuestion question{context.method, context.resource, context.call->caller(), nullptr,
-                                  std::move(topic)};
+  void IfMayPublish(const Context& context, std::string queue, core::QueueTopics topics,
+                    Work work) {
+    if (access_ == nullptr || topics.empty()) return work(context);
+    const AccessQuestion question{context.method, context.resource, context.call->caller(),
+                                  nullptr,        std::move(queue), std::move(topics)};
     auto go_on = [this, context, work = std::move(work)](Status status) mutable {
       if (status.ok()) {
         work(context);

@@ -105,7 +105,7 @@ ClusterConfig Member::ConfigFor(Kind kind) {
   ClusterConfig config = end().config;
   if (end().is_beginning()) {
     config = {
-        .format = options_.format_max, .cluster = options_.cluster, .is_adopted = !data_.is_empty};
+        .format = kFormatOldestWritten, .cluster = options_.cluster, .is_adopted = !data_.is_empty};
   }
   if (kind == Kind::kClaim) {
     ++config.epoch;

@@ -261,7 +261,10 @@ struct TaskErased {
   /// When the sweep that removes the bytes from the disk is due to begin. A further erasure can
   /// postpone it. It is unset if the server keeps its data in memory.
   std::optional<std::string> sweep_time;
-  SLUICE_RESPONSE_FIELDS(erased_tasks, erased_dead_letters, erased_history, not_found, sweep_time);
+  /// If the queue has results, a sentence that names their topic, where they are not erased.
+  std::optional<std::string> note;
+  SLUICE_RESPONSE_FIELDS(erased_tasks, erased_dead_letters, erased_history, not_found, sweep_time,
+                         note);
 };
 
 /// `queues:purge`

@@ -79,6 +79,7 @@ StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
   client.transfer.kept_body_bytes_max = delivery.response_bytes_max;
   client.transfer.keeps_private_responses =
       std::ranges::all_of(options.listen, &config::ListenAddress::is_loopback);
+  client.transfer.allows_private_results = client.transfer.keeps_private_responses;
   return client;
 }
 

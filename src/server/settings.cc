@@ -172,7 +172,11 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_RETURN_IF_ERROR(LoadShardSettings(files, &settings));
   SLUICE_RETURN_IF_ERROR(config::CheckOptions(settings.options));
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
-  if (settings.is_access_controlled()) settings.delivery.transfer.keeps_private_responses = true;
+  if (settings.is_access_controlled()) {
+    // Reading a kept response needs a permission of its own, but any receiver can read a result.
+    settings.delivery.transfer.keeps_private_responses = true;
+    settings.delivery.transfer.allows_private_results = false;
+  }
   SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
   SLUICE_RETURN_IF_ERROR(CheckDeclaredProjectIds(config, settings.options));
   SLUICE_RETURN_IF_ERROR(

@@ -100,8 +100,8 @@ std::vector<std::string> StartTrial::ApplyDeclared(std::string* text) {
       each.reason += " in the file; ignore this if it already exists on the server";
   }
   LogJobWarnings(executed->job_warnings, log_);
-  WarnOfMissingEventsTopics(*declared, *engine_,
-                            "declare the topic, unless you create it through the API", log_);
+  WarnOfQueueTopics(*declared, *engine_, "declare the topic, unless you create it through the API",
+                    log_);
   if (copy_ != nullptr) {
     engine_->Stop(absl::ZeroDuration());  // which brings its store up to date
     WarnOfStoredResources(settings_, *copy_, log_);

@@ -13,6 +13,7 @@
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/erasure/erasure_call.h"
 #include "admin/erasure/erasure_handlers.h"
+#include "admin/erasure/results_note.h"
 #include "admin/erasure/task_family.h"
 #include "core/tasks/names/task_id.h"
 #include "responses/tasks.h"
@@ -150,6 +151,7 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
 
   void OnErased(const core::TasksErased& erased) {
     has_erased_ = true;
+    result_.note = NoteOnResults(queue_, erased.queue_targets);
     result_.erased_tasks += erased.tasks;
     result_.erased_dead_letters += erased.dead_letters;
     result_.erased_history += found_.history.size();

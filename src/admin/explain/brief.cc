@@ -28,7 +28,8 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
     case kConcurrency:
       return "the queue has as many requests in flight as its concurrency limit allows";
     case kServerCapacity:
-      return "the server has as many requests in flight as it allows";
+      return wait.is_capacity_memory ? "the server's memory allows no more requests in flight"
+                                     : "the server has as many requests in flight as it allows";
     case kInFlight:
       return "the request was sent, and its response is not complete yet";
     case kBehind:
@@ -65,6 +66,8 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
       return "the queue has slowed down or stopped, because the disk is full";
     case kGivenUp:
       return "the task gets no further attempt, and will become a dead letter";
+    case kResults:
+      return "nothing is sent, because " + wait.cause;
   }
   return "";
 }

@@ -21,11 +21,17 @@ namespace {
 
 constexpr std::string_view kEndedByNoRetry = "the queue's option --no-retry ended it";
 
+/// A 2xx that gives no result is final too, and no-retry cannot list such a status.
+bool IsEndedByNoRetry(bool has_final_status, const std::vector<core::PastAttempt>& failures) {
+  return has_final_status && (failures.empty() || failures.back().http_status / 100 != 2);
+}
+
 /// Says why a task ended without a success.
 std::string_view DescribeRemoval(const core::HistoryEntry& entry) {
   if (entry.end == core::TaskEnd::kDeleted) return "it was deleted";
   if (entry.end == core::TaskEnd::kExpired) return "it expired";
-  if (entry.has_final_status) return kEndedByNoRetry;
+  if (IsEndedByNoRetry(entry.has_final_status, entry.failures)) return kEndedByNoRetry;
+  if (entry.has_final_status) return "its result could not be published";
   // An entry of an earlier release or cluster format does not say whether no-retry ended the task.
   const bool is_cause_known = !entry.failures.empty() || entry.http_status == 0;
   return is_cause_known ? "it used up its retries" : "the server stopped retrying it";
@@ -95,7 +101,7 @@ responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::Dea
   result.sent_url = LastUrlOf(progress.past);
   result.own_webhook_id = OwnWebhookIdOf(body);
   if (body.origin) result.redriven_from = TaskName{queue, body.origin->task_id}.ToString();
-  if (progress.has_final_status) result.no_retry = true;
+  if (IsEndedByNoRetry(progress.has_final_status, progress.past)) result.no_retry = true;
   result.cause = failure.CauseKey(responses);
   result.text = failure.Describe(responses);
   if (progress.last_attempt) {
@@ -161,7 +167,7 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full
   result.replayable = entry.body != nullptr;
   result.attempts = FailedAttemptsOf(entry.failures, ResponseAccess::kDenied);
   result.sent_url = SentUrlOf(entry);
-  if (entry.has_final_status) result.no_retry = true;
+  if (IsEndedByNoRetry(entry.has_final_status, entry.failures)) result.no_retry = true;
   if (entry.end == core::TaskEnd::kPurged) {
     result.name = row.queue.ToString();
     result.purged_tasks = entry.purged_count;

@@ -26,13 +26,14 @@ std::vector<std::string> WordsOfBody(const core::KeptResponse& response) {
 }  // namespace
 
 std::string AttemptFailure::Describe(ResponseAccess access) const {
-  return http_status == 0 ? Printable(error) : DescribeResponse(http_status, response, access);
+  return is_described_by_error() ? Printable(error)
+                                 : DescribeResponse(http_status, response, access);
 }
 
 std::string AttemptFailure::CauseKey(ResponseAccess access) const {
   std::vector<std::string> location;
   std::vector<std::string> words;
-  if (http_status == 0) {
+  if (is_described_by_error()) {
     words = StableWords(error);
   } else if (response != nullptr && access == ResponseAccess::kAllowed) {
     // The query of a redirect often repeats the task's URL.
@@ -61,6 +62,8 @@ std::optional<AttemptFailure> LastFailureOf(const core::TaskProgress& progress) 
     return failure;
   }
   if (past == nullptr) return std::nullopt;
+  if (past->http_status / 100 == 2 && past->error != nullptr)
+    return AttemptFailure{past->http_status, *past->error, past->response};
   const bool is_timeout = past->code == static_cast<int>(absl::StatusCode::kDeadlineExceeded);
   return AttemptFailure{past->http_status,
                         is_timeout ? "no response by the dispatch deadline" : "connection failed",

@@ -29,8 +29,11 @@ inline constexpr std::string_view kInterruptedAttempt =
 
 struct AttemptFailure {
   std::int32_t http_status = 0;  // Zero if there was no response.
-  std::string error;             // The description of a failure without a response.
+  std::string error;             // Only used if is_described_by_error().
   core::SharedResponse response = nullptr;
+
+  /// Whether there was no response, or a 2xx that gave no result.
+  [[nodiscard]] bool is_described_by_error() const { return http_status < 300; }
 
   /// Returns one line, such as `HTTP 422: {"error":"unsupported currency"}` or
   /// `connection failed: ...`.

@@ -58,7 +58,8 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
     waits.push_back({Reason::kConcurrency, std::nullopt, stats.in_flight_of_ended_tasks});
   }
   if (stats.lacks_server_capacity) {
-    waits.push_back({Reason::kServerCapacity, std::nullopt, stats.server_in_flight_of_ended_tasks});
+    waits.push_back({Reason::kServerCapacity, std::nullopt, stats.server_in_flight_of_ended_tasks,
+                     stats.is_capacity_memory});
   }
   return waits;
 }
@@ -100,6 +101,10 @@ responses::Reason ThrottleReason(const core::Queue& queue, const core::QueueStat
                    BriefOfThrottle(stats));
 }
 
+core::Wait ResultsWait(const core::QueueStats& stats) {
+  return {.reason = Reason::kResults, .until = {}, .cause = stats.results_wait};
+}
+
 std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core::QueueStats& stats,
                                             Time now) {
   std::vector<responses::Reason> waits;
@@ -111,6 +116,7 @@ std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core
   if (stats.is_held) add({Reason::kHeld, std::nullopt});
   if (queue.state == core::QueueState::kPaused) add({Reason::kQueuePaused, std::nullopt});
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
+  if (stats.task_count > 0 && !stats.results_wait.empty()) add(ResultsWait(stats));
   if (stats.task_count == 0) {
     waits.push_back(WithBrief(MakeReason("NO_TASKS", "it has no tasks"), "no task is waiting"));
   } else if (stats.task_count <=
@@ -253,7 +259,7 @@ std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
 void FindMissingEventsTopic(const core::Queue& queue, engine::Engine& engine, env::Executor& worker,
                             std::function<void(std::string_view)> then) {
   const StatusOr<TopicName> topic = TopicName::Parse(
-      core::EventsTopicIn(queue.name.location.project, queue.config.targets.http().headers));
+      core::TopicsIn(queue.name.location.project, queue.config.targets.http().headers).events);
   if (!topic.ok()) return then({});
   SubmitAll(engine, worker, Commands(engine::MessageCommand(engine::GetTopic{*topic})),
             [name = topic->ToString(),
@@ -290,6 +296,8 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   if (stats.activity.last_failure != nullptr) {
     result.last_failure = QueueFailureOf(*stats.activity.last_failure, responses);
   }
+  if (stats.task_count == 0 && !stats.results_wait.empty())
+    result.warnings.push_back(ReasonOf(ResultsWait(stats), result.name, now));
   if (stats.waits_for_disk) result.warnings.push_back(WaitingForDiskWarning());
   AddSlotWarnings(stats, &result);
   AddLimitedKeys(stats.keys, now, &result);

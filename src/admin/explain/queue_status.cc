@@ -32,6 +32,7 @@ bool IsThrottled(const core::QueueStats& stats) {
 
 QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats, Time now) {
   if (state != core::QueueState::kRunning || stats.is_held) return QueueStatus::kPaused;
+  if (stats.task_count > 0 && !stats.results_wait.empty()) return QueueStatus::kStalled;
   if (stats.keys.failing > 0) return QueueStatus::kFailing;
   const core::ActivityStats& activity = stats.activity;
   const bool is_throttled = IsThrottled(stats);

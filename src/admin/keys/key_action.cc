@@ -10,6 +10,7 @@
 
 #include "access/act_as.h"
 #include "admin/audit.h"
+#include "admin/erasure/results_note.h"
 #include "admin/explain/key.h"
 #include "admin/keys/key_action_request.h"
 #include "admin/keys/key_handlers.h"
@@ -137,6 +138,8 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
       result_.notes.emplace_back(
           "the erased bytes leave the disk in the background, within a day; a backup that begins "
           "before then may still contain them");
+      if (auto note = NoteOnResults(request_.name.queue, update.queue_targets))
+        result_.notes.push_back(*std::move(note));
     }
     // These two examine each such task, and count only those without a Sluice-Key.
     const bool examines_tasks = is_erasure() || request_.action == KeyAction::kRetry;

@@ -80,8 +80,10 @@ Status SetKeySetting(const std::string& name, const std::string& value, core::Ke
   }
   if (value.find_first_of(" \t\r\n") != std::string::npos)
     return InvalidArgument("{}: the value cannot contain spaces", name);
-  const StatusOr<core::KeyLimits> limits =
-      core::ParseKeyLimits(value.empty() ? "" : fmt::format("{}={}", name, value));
+  const StatusOr<core::KeyLimits> limits = core::ParseKeyLimits(
+      value.empty()
+          ? ""
+          : fmt::format("{}={}", name, name == "rate" ? core::RateForHeader(value) : value));
   if (!limits.ok())
     return InvalidArgument("{}{}", name, Message(limits.status()).substr(kKeyLimitsHeader.size()));
   if (name == "rate") patch->rate = limits->rate;

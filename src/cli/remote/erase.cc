@@ -266,6 +266,9 @@ CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
       if (erased.leased > 0)
         PrintError("warning: a subscriber held a message, and its handler may still be running");
     }
+    if constexpr (requires { erased.note; }) {
+      if (erased.note) PrintError("{}", *erased.note);
+    }
     sweep_time = std::max(sweep_time, erased.sweep_time);
   }
   if (sweep_time) {

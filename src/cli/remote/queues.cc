@@ -17,6 +17,7 @@
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
+#include "base/text.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
@@ -45,8 +46,9 @@ constexpr std::string_view kWithStats = "readMask=*";
 constexpr std::string_view kQueueRow = "{:<8} {:>9} {:>9} {:>12}  {:<9}  {}";
 
 constexpr SettingFlag kQueueFlags[] = {
-    {"max-dispatches-per-second", "rateLimits.maxDispatchesPerSecond", SettingFlag::Kind::kNumber,
-     "Rate limit of the queue", SettingFlag::kNotZero},
+    {"max-dispatches-per-second", "rateLimits.maxDispatchesPerSecond", SettingFlag::Kind::kRate,
+     "Rate limit of the queue: a number per second, or a rate such as 260/m",
+     SettingFlag::kNotZero},
     {"max-burst-size", "rateLimits.maxBurstSize", SettingFlag::Kind::kInteger,
      "Number of attempts that can start at once after the queue has been idle",
      SettingFlag::kNotZero},
@@ -148,7 +150,7 @@ StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std
   return locations;
 }
 
-void WarnOfMissingEventsTopic(const std::string& server, const Json& queue) {
+void WarnOfTopics(const std::string& server, const Json& queue) {
   const StatusOr<QueueName> name = QueueName::Parse(queue.value("name", ""));
   if (!name.ok()) return;
   std::vector<core::Header> overrides;
@@ -157,10 +159,22 @@ void WarnOfMissingEventsTopic(const std::string& server, const Json& queue) {
     const Json header = each.value("header", Json::object());
     overrides.push_back({header.value("key", ""), header.value("value", "")});
   }
-  const std::string topic = core::EventsTopicIn(name->location.project, overrides);
-  if (!topic.empty() &&
-      absl::IsNotFound(PublicApi(server, PublicApi::kPubsub).Get(topic, "").status()))
-    PrintError("warning: the topic {} does not exist; events are dropped until it does", topic);
+  const core::QueueTopics topics = core::TopicsIn(name->location.project, overrides);
+  if (!topics.events.empty() &&
+      absl::IsNotFound(PublicApi(server, PublicApi::kPubsub).Get(topics.events, "").status())) {
+    PrintError("warning: the topic {} does not exist; events are dropped until it does",
+               topics.events);
+  }
+  if (topics.results.empty()) return;
+  AdminRequest request{server, "/admin/v1/explain/", std::nullopt};
+  AppendPercentEncoded(name->ToString(), "-_.~/", &request.path);
+  const responses::Queue explained =
+      CallAdmin<responses::Queue>(request).value_or(responses::Queue());
+  for (const auto* reasons : {&explained.waits, &explained.warnings}) {
+    for (const responses::Reason& each : *reasons) {
+      if (each.reason == "RESULTS") PrintError("warning: {}", each.text);
+    }
+  }
 }
 
 StatusOr<Json> CreateWithEdit(const PublicApi& service, const std::string& name,
@@ -301,7 +315,7 @@ CommandResult QueueCommands::Create(const std::vector<std::string>& queues) cons
   return ForEachName(queues, [&](const std::string& name) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const Json created, CreateWithEdit(service, name, edit));
     PrintName(created, is_json_);
-    WarnOfMissingEventsTopic(server_, created);
+    WarnOfTopics(server_, created);
     // Once, and on standard error, because scripts read the names.
     if (!note.empty()) PrintError("{}", std::exchange(note, {}));
     return absl::OkStatus();
@@ -319,7 +333,7 @@ CommandResult QueueCommands::Update(const std::vector<std::string>& queues) cons
     SLUICE_ASSIGN_OR_RETURN(const Json updated,
                             service.Patch(name, "updateMask=" + merged.mask, merged.resource));
     PrintChange(updated, "updated", is_json_);
-    WarnOfMissingEventsTopic(server_, updated);
+    WarnOfTopics(server_, updated);
     if (burst) {
       PrintError("{} keeps its burst size of {}; --max-burst-size default derives it from the rate",
                  name, *burst);

@@ -8,12 +8,14 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "base/message_names.h"
 #include "base/text.h"
+#include "base/value_text.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 
@@ -29,6 +31,8 @@ const char* TypeNameOf(SettingKind kind) {
       return "N";
     case SettingKind::kNumber:
       return "NUMBER";
+    case SettingKind::kRate:
+      return "RATE";
     case SettingKind::kText:
     case SettingKind::kMainText:
     case SettingKind::kBytes:
@@ -62,6 +66,13 @@ StatusOr<Json> NumberSetting(const SettingFlag& flag, const std::string& text) {
   }
   if (*number == 0 && flag.traits == SettingFlag::kNotZero) return DefaultForZero(flag, text);
   return is_integer ? Json(*integer) : Json(*number);
+}
+
+StatusOr<Json> RateSetting(const SettingFlag& flag, const std::string& text) {
+  constexpr double kAny = std::numeric_limits<double>::max();  // the server checks the range
+  const StatusOr<double> rate = ParseRate(text, -kAny, kAny);
+  if (!rate.ok()) return InvalidArgument("--{}: {}", flag.name, Message(rate.status()));
+  return *rate == 0 ? DefaultForZero(flag, text) : Json(*rate);
 }
 
 StatusOr<Json> DurationSetting(const SettingFlag& flag, const std::string& text) {
@@ -98,6 +109,8 @@ StatusOr<Json> SettingValue(const SettingFlag& flag, const std::string& text,
     case SettingKind::kInteger:
     case SettingKind::kNumber:
       return text == "default" ? Json() : NumberSetting(flag, text);
+    case SettingKind::kRate:
+      return text == "default" ? Json() : RateSetting(flag, text);
     case SettingKind::kText:
     case SettingKind::kMainText:
       return text.empty() ? Json() : Json(text);

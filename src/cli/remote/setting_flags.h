@@ -25,6 +25,7 @@ struct SettingFlag {
   enum class Kind : std::uint8_t {
     kInteger,
     kNumber,
+    kRate,  // a number per second, or a rate with a unit
     kDuration,
     kWholeDuration,  // of whole seconds
     kSeconds,        // a duration for an integer field

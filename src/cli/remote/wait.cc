@@ -27,10 +27,13 @@
 #include "cli/remote/commands.h"
 #include "cli/remote/queue_progress.h"
 #include "env/sleep.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::cli {
 namespace {
+
+constexpr Duration kWaitTimeoutMax = absl::Hours(24 * 365);
 
 /// `projects/P` if all names are in this project, otherwise nothing. A role on it then suffices.
 std::string CommonProject(const std::vector<std::string>& names) {
@@ -41,24 +44,27 @@ std::string CommonProject(const std::vector<std::string>& names) {
   return is_common ? project : std::string();
 }
 
-/// Resumes a wait that the restart of a node interrupts. A retry that fails at once ends it.
+/// Outlasts restarts of the server, and its limit on the time of one call. The first call does not
+/// wait, and shows whether there is a server at all, because a wrong address should fail at once.
 StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, requests::WaitUntilIdle body,
                                           Duration timeout) {
   constexpr Duration kRetryDelay = absl::Milliseconds(500);
+  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), timeout);
+  const auto time_left = [end] {
+    return std::max(absl::ZeroDuration(), absl::FromChrono(end - std::chrono::steady_clock::now()));
+  };
   AdminRequest request{server, std::string(admin::kWaitPath), std::nullopt};
-  for (bool is_retry = false;; is_retry = true) {
-    body.timeout = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
+  for (bool is_first = true;; is_first = false) {
+    request.server_wait =
+        is_first ? absl::ZeroDuration() : std::min(time_left(), admin::kIdleTimeoutMax);
+    body.timeout = DurationText(absl::Ceil(request.server_wait, absl::Milliseconds(1)));
     request.json_body = BodyOf(body);
-    request.server_wait = timeout;
-    const auto begin = std::chrono::steady_clock::now();
     auto report = CallAdmin<responses::IdleReport>(request);
-    const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
-    timeout -= spent + kRetryDelay;
-    if (!absl::IsUnavailable(report.status()) || timeout <= absl::ZeroDuration() ||
-        (is_retry && spent < kRetryDelay)) {
-      return report;
-    }
-    env::SleepFor(kRetryDelay);
+    const bool is_away =
+        absl::IsUnavailable(report.status()) && !(is_first && HasNoResponse(report.status()));
+    const bool is_busy = report.ok() && !report->idle;
+    if ((!is_away && !is_busy) || time_left() == absl::ZeroDuration()) return report;
+    if (!is_first) env::SleepFor(std::min(kRetryDelay, time_left()));
   }
 }
 
@@ -160,8 +166,7 @@ void WaitCommand::AddTo(Registry& registry) {
 }
 
 CommandResult WaitCommand::Run() const {
-  const StatusOr<Duration> timeout =
-      ParseDuration(timeout_, absl::ZeroDuration(), admin::kIdleTimeoutMax);
+  const StatusOr<Duration> timeout = ParseDuration(timeout_, absl::ZeroDuration(), kWaitTimeoutMax);
   if (!timeout.ok()) return InvalidArgument("--timeout: {}", Message(timeout.status()));
   const std::vector<std::string> names = names_.All(resources_, &ShortNames::Resource);
   for (const std::string& name : names) {

@@ -31,13 +31,17 @@ export function taskLink(task) {
   return h('a', {href: address('task', {name, ...which}), title: tooltipOf(titleOf(task))}, titleOf(task));
 }
 
-/** @param {number | undefined} status */
-export const httpBadge = (status) =>
-  h('span', {class: `http ${status && status < 300 ? 'good' : 'bad'}`}, status || 'No response');
+/** A 2xx is a failure if it gave no result. @param {number | undefined} status @param {boolean} [isSuccess] */
+export const httpBadge = (status, isSuccess) => h('span', {class: `http ${isSuccess ? 'good' : 'bad'}`}, status || 'No response');
+
+/** Why a 2xx gave no result, or nothing. @param {Attempt} attempt */
+const lostResultOf = (attempt) =>
+  attempt.http_status && attempt.http_status < 300 ? (attempt.error ?? attempt.message ?? '').replace(/^.*HTTP status code \d+: /, '') : '';
 
 /** The words of the target, or else what went wrong. @param {Attempt} attempt */
 export function wordsOf(attempt) {
   const {response} = attempt;
+  if (lostResultOf(attempt)) return lostResultOf(attempt);
   if (response?.text) return response.text.replace(/\s+/g, ' ');
   if (response?.location) return `Location: ${response.location}`;
   return attempt.http_status ? '' : (attempt.error ?? attempt.text ?? attempt.message ?? '').replace(/^[A-Z_]+\(\d+\): /, '');
@@ -97,13 +101,14 @@ const attemptView = (attempt, now, isOpen) =>
       {},
       icon('next'),
       h('strong', {}, attempt.title),
-      attempt.isInFlight ? badge('In flight', 'info') : httpBadge(attempt.http_status),
+      attempt.isInFlight ? badge('In flight', 'info') : httpBadge(attempt.http_status, attempt.isSuccess),
       h('span', {class: 'soft'}, attempt.latency_seconds !== undefined && `took ${latency(attempt.latency_seconds)} · `, attempt.time && date(attempt.time)),
       attempt.url && clipped(shownUrl(attempt.url)),
     ),
     h(
       'div',
       {class: 'body'},
+      lostResultOf(attempt) && h('p', {}, `The task failed: ${lostResultOf(attempt)}.`),
       attempt.isInFlight ? h('p', {class: 'soft'}, 'The response has not arrived yet.') : responseView(attempt, now),
       attempt.more,
     ),

@@ -3,7 +3,7 @@
 
 import {get, pubsubPath, query, rows, tasksPath} from './api.js';
 import {messageOf} from './live.js';
-import {eventsTopicOf} from './queue_options.js';
+import {topicOf} from './queue_options.js';
 import {session} from './session.js';
 import {count, counted, idOf, projectOf} from './text.js';
 
@@ -41,13 +41,13 @@ const sourcesOf = (topic) =>
 const jobsOf = (topic) =>
   findAll('jobs', (token) => query('jobs:list', {project: scopeOf(topic), page_token: token}), (each) => each.topic === topic);
 
-/** The queues of a topic's project that publish their events to it. @param {string} topic */
-async function queuesOf(topic) {
+/** The queues of a topic's project that publish to it. @param {string} topic @param {'events' | 'results'} kind */
+async function queuesOf(topic, kind) {
   /** @param {string} parent @param {string} member @param {(item: Json) => boolean} passes */
   const list = (parent, member, passes) =>
     findAll(member, (token) => get(`${tasksPath(parent)}/${member}?pageSize=${PAGE_SIZE}&pageToken=${encodeURIComponent(token)}`), passes);
   const locations = await list(`projects/${projectOf(topic)}`, 'locations', () => true);
-  const found = await Promise.all(locations.map((each) => list(each, 'queues', (queue) => [topic, idOf(topic)].includes(eventsTopicOf(queue)))));
+  const found = await Promise.all(locations.map((each) => list(each, 'queues', (queue) => [topic, idOf(topic)].includes(topicOf(queue, kind)))));
   return found.flat();
 }
 
@@ -79,8 +79,12 @@ export const topicDependents = (topic) =>
       return jobs && `It is the target of ${jobs}. Without it, every run fails.`;
     },
     async 'queues publish events to it'() {
-      const queues = named('queue', await queuesOf(topic), topic);
+      const queues = named('queue', await queuesOf(topic, 'events'), topic);
       return queues && `It gets the events of ${queues}. Without it, those events are lost.`;
+    },
+    async 'queues publish results to it'() {
+      const queues = named('queue', await queuesOf(topic, 'results'), topic);
+      return queues && `It gets the results of ${queues}. Without it, their tasks wait.`;
     },
   });
 

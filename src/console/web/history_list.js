@@ -28,7 +28,7 @@ const cellsOf = (task, now, showsKey) => [
   task.purged_tasks ? counted(task.purged_tasks, 'task') : taskLink(task),
   task.redriven ? h('div', {}, statusBadge(task.state), h('small', {}, 'Redriven')) : statusBadge(task.state),
   !task.key ? '–' : showsKey ? keyLink(parentOf(task.name), task.key) : clipped(task.destination ?? ''),
-  task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),
+  task.latency_seconds === undefined ? '–' : httpBadge(task.http_status, task.state === 'COMPLETED'),
   task.purged_tasks ? '–' : count(task.dispatch_count),
   task.latency_seconds === undefined ? '–' : latency(task.latency_seconds),
   ago(task.end_time, now),

@@ -61,8 +61,14 @@ const EVENTS = {
   placeholder: 'None',
   hint: 'This topic gets a message when a key starts failing or a task becomes a dead letter.',
 };
-/** An id, a full name, or nothing. @param {import('./api.js').Json} queue */
-export const eventsTopicOf = (queue) => EVENTS.kind.show(queue.httpTarget?.headerOverrides ?? []);
+const RESULTS = {
+  ...valued(QUEUE, 'results'),
+  label: 'Topic for results',
+  placeholder: 'None',
+  hint: 'This topic gets the response of each task that succeeds. The queue waits while the topic has no subscription.',
+};
+/** An id, a full name, or nothing. @param {import('./api.js').Json} queue @param {'events' | 'results'} kind */
+export const topicOf = (queue, kind) => (kind === 'events' ? EVENTS : RESULTS).kind.show(queue.httpTarget?.headerOverrides ?? []);
 
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_OPTIONS = [
@@ -107,4 +113,5 @@ export const QUEUE_OPTIONS = [
     hint: 'Choose Full to replay finished tasks and to search their bodies.',
   },
   EVENTS,
+  RESULTS,
 ];

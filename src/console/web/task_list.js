@@ -71,7 +71,7 @@ const completedTable = (tasks, now, otherwise) =>
       key: `${row.name} ${row.end_time}`,
       cells: [
         [link('task', row.name), targetLine(row)],
-        httpBadge(row.http_status),
+        httpBadge(row.http_status, true),
         count(row.dispatch_count),
         latency(row.latency_seconds),
         ago(row.end_time, now),

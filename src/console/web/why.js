@@ -37,6 +37,7 @@ const REASONS = {
   DISK_SPACE: 'Waiting for disk space',
   DISK_SLOWDOWN: 'Held up by a full disk',
   GIVEN_UP: 'Becoming a dead letter',
+  RESULTS: 'Results would not be kept',
   NO_TASKS: 'Nothing to send',
   NO_BACKLOG: 'Nothing to deliver',
   DETACHED: 'Detached from its topic',

@@ -309,7 +309,8 @@ TEST(KeyEvents, TheirTopicMustBeInTheQueuesProject) {
   for (const char* topic : {"projects/p/topics/events", "events"}) {
     EXPECT_TRUE(update(topic).ok()) << topic;
     const Queue queue = *h.machine().GetQueue(testing::TestQueue("q"));
-    EXPECT_EQ(EventsTopicIn("p", queue.config.targets.http().headers), "projects/p/topics/events");
+    EXPECT_EQ(TopicsIn("p", queue.config.targets.http().headers).events,
+              "projects/p/topics/events");
   }
 }
 

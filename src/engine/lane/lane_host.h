@@ -4,7 +4,8 @@
 // The interface through which a lane does I/O. The engine's threads implement it, and so do the
 // simulator and tests.
 
-#include "base/cluster_format.h"
+#include <optional>
+
 #include "core/jobs/job.h"
 #include "core/messages/effects.h"
 #include "core/tasks/effects.h"
@@ -41,8 +42,9 @@ class LaneHost {
   /// env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest data format that every node of the cluster can read, and that the lane may
-  /// therefore write. It is at least kFormatOldestWritten, and can rise while the lane runs.
-  [[nodiscard]] virtual std::uint32_t format() const { return kFormatNewest; }
+  /// therefore write. It is at least kFormatOldestWritten, and can rise while the lane runs. A
+  /// single server has no such limit.
+  [[nodiscard]] virtual std::optional<std::uint32_t> cluster_format() const { return std::nullopt; }
 
   // The remaining methods notify the operator. The engine's behavior does not depend on them.
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& /*letters*/) {}

@@ -33,9 +33,9 @@ class HeldHost : public LaneHost {
   void Read(ReadRequest request) override { reads.push_back(std::move(request)); }
   void StartAttempt(core::StartAttempt attempt) override { attempts.push_back(std::move(attempt)); }
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
-  std::uint32_t format() const override { return cluster_format; }
+  std::optional<std::uint32_t> cluster_format() const override { return format; }
 
-  std::uint32_t cluster_format = kFormatNewest;
+  std::optional<std::uint32_t> format;
   std::vector<Frame> frames;
   std::vector<ReadRequest> reads;
   std::vector<core::StartAttempt> attempts;
@@ -148,7 +148,7 @@ TEST_F(LaneTest, ErasuresAreCountedAcrossRestarts) {
 
 TEST_F(LaneTest, AClusterStatesTheFormatOfItsDataOnlyAboveFormat7AndNeverLowersIt) {
   const auto stated_after_restart = [this](std::uint32_t format, std::uint32_t stated) {
-    host_.cluster_format = format;
+    host_.format = format;
     checkpoint_.data_format = stated;
     lane_.emplace(LaneOptions{}, store_, host_);
     EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());

@@ -35,7 +35,7 @@ std::string LastErrorField(const core::QueueEvent& event) {
 StatusOr<core::JobMessage> MessageOfEvent(const core::QueueEvent& event) {
   using Type = core::QueueEvent::Type;
   SLUICE_ASSIGN_OR_RETURN(const TopicName topic,
-                          core::EventsTopicName(event.queue.location.project, event.topic));
+                          core::TopicOfOption(event.queue.location.project, "events", event.topic));
   const std::string queue = event.queue.ToString();
   const char* const type = event.type == Type::kKeyFailing     ? "key.failing"
                            : event.type == Type::kKeyRecovered ? "key.recovered"

@@ -12,9 +12,11 @@ namespace sluice::engine {
 using store::Family;
 
 void StoreMessageLedger::PutTopic(const core::Topic& topic) {
+  has_changed_topics_ = true;
   overlay_.Put(store::NamedKey(Family::kTopic, topic.name.ToString()), EncodeTopic(topic));
 }
 void StoreMessageLedger::EraseTopic(const TopicName& name) {
+  has_changed_topics_ = true;
   overlay_.Delete(store::NamedKey(Family::kTopic, name.ToString()));
 }
 
@@ -54,10 +56,12 @@ void StoreMessageLedger::EraseIdBlock(core::Incarnation topic, const core::IdBlo
 }
 
 void StoreMessageLedger::PutSubscription(const core::Subscription& subscription) {
+  has_changed_topics_ = true;
   overlay_.Put(store::NamedKey(Family::kSubscription, subscription.name.ToString()),
                EncodeSubscription(subscription));
 }
 void StoreMessageLedger::EraseSubscription(const SubscriptionName& name) {
+  has_changed_topics_ = true;
   overlay_.Delete(store::NamedKey(Family::kSubscription, name.ToString()));
 }
 

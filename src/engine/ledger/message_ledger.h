@@ -9,6 +9,7 @@
 // Ownership: the overlay must outlive it.
 
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -58,6 +59,8 @@ class StoreMessageLedger final : public core::MessageLedger {
   [[nodiscard]] const core::TopicExtent* FindExtent(core::Incarnation topic) const;
   [[nodiscard]] MessageCache& cache() { return cache_; }
   [[nodiscard]] std::size_t open_frame_bytes() const { return open_bytes_; }
+  /// Returns whether a topic or a subscription was written or erased since the last call.
+  bool TakeHasChangedTopics() { return std::exchange(has_changed_topics_, false); }
   /// Ends the open frame and returns its messages.
   std::vector<TopicMessages> CloseFrame();
 
@@ -68,6 +71,7 @@ class StoreMessageLedger final : public core::MessageLedger {
   std::vector<TopicMessages> open_;
   absl::flat_hash_map<core::Incarnation, std::size_t> open_index_;
   std::size_t open_bytes_ = 0;
+  bool has_changed_topics_ = false;
   absl::flat_hash_map<core::Incarnation, core::TopicExtent> extents_;
   absl::flat_hash_map<core::Incarnation, core::IdBlock> current_id_blocks_;
 };

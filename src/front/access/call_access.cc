@@ -98,8 +98,11 @@ std::vector<CallAccess::Need> CallAccess::NeedsOf(const AccessQuestion& question
     if (first_named.empty()) first_named = resource;
     needs.push_back({named->permission, std::move(resource)});
   }
-  if (!question.events_topic.empty())
-    needs.push_back({Permission("pubsub.topics.publish"), question.events_topic});
+  for (const std::string* topic : {&question.topics.events, &question.topics.results}) {
+    if (!topic->empty()) needs.push_back({Permission("pubsub.topics.publish"), *topic});
+  }
+  if (!question.topics.results.empty())
+    needs.push_back({Permission("sluice.responses.get"), question.queue});
   // The service makes up a name in the project of the named resource.
   std::string resource(question.resource.empty() ? std::string_view(first_named)
                                                  : WithoutRevision(question.resource));
@@ -116,7 +119,7 @@ std::optional<Status> CallAccess::Decide(const AccessQuestion& question) {
     if (rule->need == CallRule::Need::kIdentity) return absl::OkStatus();
     const access::Grants& grants = question.caller->grants;
     const bool is_simple = rule->need == CallRule::Need::kPermission && !rule->named[0] &&
-                           question.events_topic.empty() &&
+                           question.topics.empty() &&
                            (!rule->has_view || grants.Allow(kFullView, question.resource));
     if (is_simple && grants.Allow(*rule->permission, question.resource)) return absl::OkStatus();
   }

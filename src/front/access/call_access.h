@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "access/authenticator.h"
 #include "access/call_rules.h"
+#include "core/tasks/flows/queue_options.h"
 #include "front/access/queue_target_cache.h"
 #include "front/access/refusals.h"
 #include "front/access/stored_policies.h"
@@ -34,7 +35,8 @@ struct AccessQuestion {
   std::string_view resource;  // the one that the call is about
   const access::Caller* caller = nullptr;
   const google::protobuf::Message* request = nullptr;  // for other resources that it names
-  std::string events_topic = {};                       // to which the request makes a queue publish
+  std::string queue = {};         // which the request creates or updates, if `topics` is not empty
+  core::QueueTopics topics = {};  // to which the request makes that queue publish
 };
 
 class CallAccess {

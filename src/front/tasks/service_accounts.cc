@@ -48,12 +48,15 @@ bool SetsUriOrToken(const core::TargetPatch* patch) {
                               patch->oauth_scope || patch->oidc_email || patch->oidc_audience);
 }
 
-std::string NewEventsTopic(const QueueName& queue, const core::QueueTargets& present,
-                           const core::TargetPatch* patch) {
+core::QueueTopics NewTopics(const QueueName& queue, const core::QueueTargets& present,
+                            const core::TargetPatch* patch) {
   if (patch == nullptr || !patch->headers) return {};
   const std::string& project = queue.location.project;
-  const std::string topic = core::EventsTopicIn(project, *patch->headers);
-  return topic == core::EventsTopicIn(project, present.http().headers) ? "" : topic;
+  const core::QueueTopics before = core::TopicsIn(project, present.http().headers);
+  core::QueueTopics topics = core::TopicsIn(project, *patch->headers);
+  if (topics.events == before.events) topics.events.clear();
+  if (topics.results == before.results) topics.results.clear();
+  return topics;
 }
 
 bool ServiceAccounts::IsRestricted(const Context& context) const {

@@ -73,9 +73,9 @@ class ServiceAccounts {
 /// Whether the patch, which may be null, sets a part of the URI override or of the token.
 [[nodiscard]] bool SetsUriOrToken(const core::TargetPatch* patch);
 
-/// The full name of the topic in the option `events` if the patch sets another than the present
-/// one, and otherwise empty.
-[[nodiscard]] std::string NewEventsTopic(const QueueName& queue, const core::QueueTargets& present,
-                                         const core::TargetPatch* patch);
+/// The topics that the patch sets in the options `events` and `results`, unless the option already
+/// has that topic.
+[[nodiscard]] core::QueueTopics NewTopics(const QueueName& queue, const core::QueueTargets& present,
+                                          const core::TargetPatch* patch);
 
 }  // namespace sluice::front

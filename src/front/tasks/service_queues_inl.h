@@ -250,7 +250,8 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
         Status status = accounts_.Check(context, patch.get());
         if (status.ok()) status = accounts_.CheckQueueChange(context, command->name, {}, &patch);
         if (!status.ok()) return flow_.End(context, std::move(status));
-        std::string topic = NewEventsTopic(command->name, {}, patch.get());
+        core::QueueTopics topics = NewTopics(command->name, {}, patch.get());
+        std::string queue = command->name.ToString();
         auto submit = [this, &request, &response,
                        create = *std::move(command)](const Context& next_context) mutable {
           SubmitCommand(
@@ -261,7 +262,7 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
                 flow_.End(last_context, absl::OkStatus());
               });
         };
-        flow_.IfMayPublish(context, std::move(topic), std::move(submit));
+        flow_.IfMayPublish(context, std::move(queue), std::move(topics), std::move(submit));
       });
 }
 
@@ -276,8 +277,7 @@ void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
       return flow_.End(context, std::move(status));
     }
     const core::TargetPatch* const patch = command->patch.targets.get();
-    const bool checks_topic =
-        access_ != nullptr && !NewEventsTopic(command->name, {}, patch).empty();
+    const bool checks_topic = access_ != nullptr && !NewTopics(command->name, {}, patch).empty();
     if (!checks_topic && (!SetsUriOrToken(patch) || !accounts_.IsRestricted(context))) {
       return SubmitForQueue(context, *std::move(command), response);
     }
@@ -290,9 +290,10 @@ void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
       Status status =
           accounts_.CheckQueueChange(next_context, update.name, *present, &update.patch.targets);
       if (!status.ok()) return flow_.End(next_context, std::move(status));
-      std::string topic = NewEventsTopic(update.name, *present, update.patch.targets.get());
+      core::QueueTopics topics = NewTopics(update.name, *present, update.patch.targets.get());
+      std::string name = update.name.ToString();
       flow_.IfMayPublish(
-          next_context, std::move(topic),
+          next_context, std::move(name), std::move(topics),
           [this, &response, update = std::move(update)](const Context& last_context) mutable {
             SubmitForQueue(last_context, std::move(update), response);
           });

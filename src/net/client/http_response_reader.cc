@@ -252,8 +252,12 @@ std::size_t HttpResponseReader::ReadBody(std::string_view bytes) {
   const bool has_length = state_.part != Part::kBodyUntilEnd;
   bytes = bytes.substr(0, has_length ? std::min<std::uint64_t>(state_.bytes_left, room) : room);
   state_.body_bytes += bytes.size();
-  const std::size_t kept_max =
-      status() < 300 ? limits_.kept_success_bytes_max : limits_.kept_failure_bytes_max;
+  const std::size_t kept_max = status() >= 300          ? limits_.kept_failure_bytes_max
+                               : request_.keeps_success ? limits_.body_bytes_max
+                                                        : limits_.kept_success_bytes_max;
+  // Growing by steps could take twice the memory.
+  if (body_.empty() && state_.part == Part::kBody)
+    body_.reserve(std::min({std::size_t{state_.bytes_left}, room, kept_max}));
   body_.append(bytes.substr(0, kept_max - body_.size()));
   if (!has_length) return bytes.size();
   state_.bytes_left -= bytes.size();

@@ -38,6 +38,8 @@ class HttpResponseReader {
     bool expects_no_body = false;
     /// Whether a proxy forwards the request, so that the header Proxy-Connection applies.
     bool is_forwarded = false;
+    /// Whether the whole body of a success is kept, whatever Limits::kept_success_bytes_max says.
+    bool keeps_success = false;
   };
   /// Every problem except kMalformed ends the reading.
   enum class Problem : std::uint8_t {

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/message_names.h"
 #include "core/sharing.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/flows/destination.h"
@@ -49,6 +50,8 @@ struct OpenAttempt {
   // date.
   std::uint32_t redirections = 0;
   std::uint32_t resets = 0;
+  /// The queue's topic for results when the attempt began, or null if it had none.
+  std::shared_ptr<const TopicName> results_topic = nullptr;
 };
 
 class OpenAttempts {

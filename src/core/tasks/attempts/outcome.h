@@ -14,6 +14,7 @@ namespace sluice::core {
 /// Returns the status that the API shows as the response_status of a failed attempt.
 [[nodiscard]] AttemptStatus StatusOf(const AttemptOutcome& outcome);
 
-void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now);
+/// Returns whether the attempt has succeeded, which also depends on its result.
+bool AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& reported, Time now);
 
 }  // namespace sluice::core

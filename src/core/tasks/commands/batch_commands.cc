@@ -10,6 +10,7 @@
 #include "base/ordered_batch.h"
 #include "core/tasks/commands/operation_commands.h"
 #include "core/tasks/commands/task_commands.h"
+#include "core/tasks/lifecycle/results.h"
 #include "core/tasks/names/task_lookup.h"
 #include "core/tasks/state/queue_change.h"
 
@@ -26,7 +27,7 @@ bool EndsOrderedBatch(const Status& status) {
 /// Gets a plan or an error for each task, and reserves the sequences of the plans.
 /// Failure: ColdRead(), after all reads were tried; `state` is unchanged then.
 Status PlanTasks(MachineState& state, QueueRuntime& queue, const std::vector<BatchTask>& tasks,
-                 bool is_ordered, Time now, Plans* plans) {
+                 bool is_ordered, bool are_copies, Time now, Plans* plans) {
   const Sequence next_before = state.next_sequence;
   bool is_cold = false;
   std::set<std::string_view> named;  // ids that the caller chose
@@ -35,8 +36,10 @@ Status PlanTasks(MachineState& state, QueueRuntime& queue, const std::vector<Bat
       plans->resize(tasks.size(), absl::AbortedError("an earlier task of the batch has failed"));
       break;
     }
-    if (!each.refusal.ok()) {
-      plans->emplace_back(each.refusal);
+    Status refusal = each.refusal;
+    if (!are_copies) refusal.Update(CheckReference(queue, each.task.request));
+    if (!refusal.ok()) {
+      plans->emplace_back(std::move(refusal));
       continue;
     }
     const std::string_view task_id = each.task.task_id;
@@ -101,7 +104,8 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   }
   const QueueChange queue(state, **found);
   Plans plans;
-  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, is_ordered, now, &plans));
+  SLUICE_RETURN_IF_ERROR(
+      PlanTasks(state, *queue, tasks, is_ordered, /*are_copies=*/false, now, &plans));
   AddFailures(plans, &result.operation);
   // In Google's service, a call that fails because its names are taken still uses up its id.
   if (Status error = is_ordered ? Status() : ErrorOfBatch(plans);
@@ -136,7 +140,8 @@ StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& nam
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
   const QueueChange queue(state, *found);
   Plans plans;
-  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, /*is_ordered=*/false, now, &plans));
+  SLUICE_RETURN_IF_ERROR(
+      PlanTasks(state, *queue, tasks, /*is_ordered=*/false, /*are_copies=*/true, now, &plans));
   std::vector<Status> outcomes;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     outcomes.push_back(plans[i].status());

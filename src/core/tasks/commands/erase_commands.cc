@@ -33,7 +33,7 @@ StatusOr<TasksErased> EraseTasks(MachineState& state, const QueueName& name,
   }
   if (is_cold) return ColdRead();
 
-  TasksErased erased{.dead_letters = letters.size()};
+  TasksErased erased{.dead_letters = letters.size(), .queue_targets = queue->queue.config.targets};
   for (const Task& task : tasks) {
     if (queue->IsPurged(task.body->sequence)) {
       CleanUpTask(state, *queue, task, state.now);

@@ -5,12 +5,14 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "core/cold_read.h"
 #include "core/error_field.h"
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/header_warnings.h"
 #include "core/tasks/flows/host_line.h"
+#include "core/tasks/lifecycle/results.h"
 
 namespace sluice::core {
 namespace {
@@ -21,6 +23,12 @@ void ReportExtension(const MachineState& state) {
       "sluice-headers",
       "Google does not act on Sluice-Key, Sluice-Key-Limits, Sluice-Flow-Control and Sluice-Queue, "
       "and sends these headers to the target"));
+}
+
+/// Unlike ParseQueueOptions, this also works if another word is invalid.
+bool HasResultsWord(const std::string& value) {
+  const std::vector<std::string> words = absl::StrSplit(value, absl::ByAnyChar(" \t\r\n,;"));
+  return std::ranges::any_of(words, [](const auto& word) { return word.starts_with("results="); });
 }
 
 /// The check of options that depends on the queue's keys.
@@ -85,11 +93,16 @@ Status CheckOptionHeaders(const QueueName& queue, const std::vector<Header>& ove
   }
   const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
   if (!options.ok()) return WithPrefix(owner, options.status());
-  if (options->events_topic.empty()) return {};
-  const auto topic = EventsTopicName(queue.location.project, options->events_topic);
-  if (topic.ok()) return {};
-  return WithField(InvalidArgument("{}: {}", owner, Message(topic.status())),
-                   FieldOfQueueOption(kQueueOptionsHeader, "events"));
+  for (const auto& [option, value] :
+       {std::pair("events", options->events_topic), std::pair("results", options->results_topic)}) {
+    if (value.empty()) continue;
+    const Status status = TopicOfOption(queue.location.project, option, value).status();
+    if (!status.ok())
+      return WithField(WithPrefix(owner, status), FieldOfQueueOption(kQueueOptionsHeader, option));
+  }
+  if (options->results_topic.empty() || FindHeader(overrides, kReferenceHeader) == nullptr)
+    return {};
+  return InvalidArgument("{}: {} is a header of a task", owner, kReferenceHeader);
 }
 
 Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue) {
@@ -97,22 +110,35 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
   // Overrides that an earlier release has stored must not prevent changes of other settings.
   const bool is_changed = overrides != before.http().headers;
   if (is_changed) queue->has_options = false;
-  if (state.limits.compatibility.is_strict()) return {};
-  if (is_changed)
+  // Without its results, a queue would pay for answers and discard them. So strict mode has this
+  // one option, and a mistake in the same header is refused.
+  const Header* const header = FindHeader(overrides, kQueueOptionsHeader);
+  const bool names_results = header != nullptr && HasResultsWord(header->value);
+  const bool is_strict = state.limits.compatibility.is_strict();
+  if (is_strict && !names_results) return {};
+  if (is_changed || (names_results && !queue->has_options))
     SLUICE_RETURN_IF_ERROR(CheckOptionHeaders(queue->name, overrides, before.http().headers));
   const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
   if (!HasOptionHeader(overrides) || !options.ok()) return {};
   if (is_changed) SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options));
-  ReportExtension(state);
+  if (const Status status = names_results ? state.result_publisher->CheckFormat() : Status();
+      !status.ok()) {
+    return WithField(WithPrefix("queue " + queue->name.ToString(), status),
+                     FieldOfQueueOption(kQueueOptionsHeader, "results"));
+  }
+  if (!is_strict) ReportExtension(state);
   queue->has_options = true;
   if (options->flow_mode == FlowMode::kOn) queue->takes_turns = true;
   return {};
 }
 
 QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
-  if (state.limits.compatibility.is_strict()) return {.flow_mode = FlowMode::kOff};
   QueueOptions options =
       ParseQueueOptions(queue.config.targets.http().headers).value_or(QueueOptions{});
+  if (state.limits.compatibility.is_strict()) {
+    return {.flow_mode = FlowMode::kOff,
+            .results_topic = queue.has_options ? options.results_topic : ""};
+  }
   if (queue.has_options) return options;
   // `off` can be set before an upgrade, to keep the behaviour of the earlier release.
   return options.flow_mode == FlowMode::kOff ? QueueOptions{.flow_mode = FlowMode::kOff}
@@ -128,6 +154,8 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   WarnOfOverrides(state, targets, changed);
   queue.queue = std::move(changed);
   queue.options = ActiveOptions(state, queue.queue);
+  ReviewResults(state, queue);
+  WarnIfResultsWait(state, queue);
   queue.capacity.SetSlots(queue.queue.config.rate.max_concurrent_dispatches);
   state.ledger.PutQueue(queue.queue);
 

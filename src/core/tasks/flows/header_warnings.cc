@@ -66,6 +66,11 @@ void WarnOfTaskHeaders(MachineState& state, QueueRuntime& queue, const HttpReque
   } else if (!why_keys_are_ignored.empty() && HasKeyHeader(request.headers)) {
     message = fmt::format("Sluice-Key and Sluice-Key-Limits have no effect, because {}",
                           why_keys_are_ignored);
+  } else if (queue.results.topic == nullptr &&
+             FindHeader(request.headers, kReferenceHeader) != nullptr) {
+    message =
+        "Sluice-Reference has no effect, and is sent to the target, because the queue does not "
+        "have the option results";
   } else {
     return;
   }

@@ -4,16 +4,17 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <limits>
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/duration_text.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "base/value_text.h"
 #include "core/error_field.h"
 
 namespace sluice::core {
@@ -22,6 +23,7 @@ namespace {
 constexpr std::int32_t kKeyLimitMax = 1'000'000;
 constexpr std::size_t kUserAgentBytesMax = 200;
 constexpr double kKeyRateMin = 1.0 / 3600;
+constexpr double kAnyRate = std::numeric_limits<double>::max();
 // The range of the dispatch deadline of an HTTP task.
 constexpr Duration kQueueDeadlineMin = absl::Seconds(15);
 constexpr Duration kQueueDeadlineMax = absl::Minutes(30);
@@ -73,15 +75,10 @@ Status ForEachSetting(std::string_view header, std::string_view text,
 
 StatusOr<double> ParseKeyRate(const HeaderSetting& setting) {
   const std::string_view text = setting.value();
-  const double seconds = text.ends_with("/s")   ? 1
-                         : text.ends_with("/m") ? 60
-                         : text.ends_with("/h") ? 3600
-                                                : 0;
-  double count = 0;
-  if (seconds == 0 || !absl::SimpleAtod(std::string(text.substr(0, text.size() - 2)), &count)) {
+  const StatusOr<double> parsed = ParseRate(text, -kAnyRate, kAnyRate);
+  if (!parsed.ok() || RateForHeader(text) != text)
     return setting.Invalid("write a rate as 5/s, 100/m or 20/h");
-  }
-  const double rate = count / seconds;
+  const double rate = *parsed;
   if (rate >= kKeyRateMin && rate <= kKeyLimitMax) return rate;
   return setting.Invalid(fmt::format("the rate must be from 1/h to {}/s", kKeyLimitMax));
 }
@@ -132,8 +129,8 @@ Status ApplyJitter(const HeaderSetting& setting, QueueOptions* options) {
   return setting.word == setting.name() ? Status() : setting.Invalid("it takes no value");
 }
 
-Status ApplyEventsTopic(const HeaderSetting& setting, QueueOptions* options) {
-  options->events_topic = setting.value();
+Status ApplyTopicOption(const HeaderSetting& setting, QueueOptions* options) {
+  (setting.name() == "events" ? options->events_topic : options->results_topic) = setting.value();
   return setting.value().empty() ? setting.Invalid("the value must be a topic") : Status();
 }
 
@@ -183,7 +180,8 @@ constexpr QueueOptionRule kQueueOptionRules[] = {
     {kFlowControlHeader, "throttle", ApplyFlowSetting},
     {kQueueOptionsHeader, "deadline", ApplyDeadline},
     {kQueueOptionsHeader, "history", ApplyHistoryDetail},
-    {kQueueOptionsHeader, "events", ApplyEventsTopic},
+    {kQueueOptionsHeader, "events", ApplyTopicOption},
+    {kQueueOptionsHeader, "results", ApplyTopicOption},
     {kQueueOptionsHeader, "no-retry", ApplyFinalStatuses},
     {kQueueOptionsHeader, "user-agent", ApplyUserAgent},
     {kQueueOptionsHeader, "jitter", ApplyJitter},
@@ -232,22 +230,32 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   return options;
 }
 
-StatusOr<TopicName> EventsTopicName(const std::string& project, std::string_view topic) {
+StatusOr<TopicName> TopicOfOption(const std::string& project, std::string_view option,
+                                  std::string_view topic) {
   StatusOr<TopicName> name = TopicName::Parse(
       topic.starts_with("projects/") ? std::string(topic)
                                      : fmt::format("projects/{}/topics/{}", project, topic));
   if (!name.ok())
-    return InvalidArgument("{}: events: {}", kQueueOptionsHeader, Message(name.status()));
+    return InvalidArgument("{}: {}: {}", kQueueOptionsHeader, option, Message(name.status()));
   if (name->project == project) return name;
-  return InvalidArgument("{}: events: the topic must be in the queue's project, {}",
-                         kQueueOptionsHeader, project);
+  return InvalidArgument("{}: {}: the topic must be in the queue's project, {}",
+                         kQueueOptionsHeader, option, project);
 }
 
-std::string EventsTopicIn(const std::string& project, const std::vector<Header>& overrides) {
-  const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
-  if (!options.ok() || options->events_topic.empty()) return {};
-  const StatusOr<TopicName> name = EventsTopicName(project, options->events_topic);
-  return name.ok() ? name->ToString() : "";
+QueueTopics TopicsIn(const std::string& project, const std::vector<Header>& overrides) {
+  const QueueOptions options = ParseQueueOptions(overrides).value_or(QueueOptions{});
+  const auto full_name = [&project](std::string_view option, const std::string& topic) {
+    if (topic.empty()) return topic;
+    const StatusOr<TopicName> name = TopicOfOption(project, option, topic);
+    return name.ok() ? name->ToString() : "";
+  };
+  return {full_name("events", options.events_topic), full_name("results", options.results_topic)};
+}
+
+std::string RateForHeader(std::string_view text) {
+  const StatusOr<double> rate = ParseRate(text, -kAnyRate, kAnyRate);
+  if (rate.ok() && text.ends_with("/d")) return fmt::format("{:.6g}/h", *rate * 3600);
+  return fmt::format("{}{}", text, rate.ok() && !text.contains('/') ? "/s" : "");
 }
 
 StatusOr<KeyLimits> ParseKeyLimits(std::string_view text) {

@@ -35,6 +35,8 @@ struct QueueOptions {
   bool keeps_requests = false;
   /// The id or the full name of the topic for the queue's events.
   std::string events_topic = {};
+  /// The same for the responses that complete its tasks (attempts/result.h).
+  std::string results_topic = {};
   /// The HTTP statuses after which a task is not retried.
   std::vector<std::int32_t> final_statuses = {};
   std::string user_agent = {};
@@ -59,13 +61,25 @@ struct QueueOptions {
 /// Reads the options from a queue's header overrides.
 [[nodiscard]] StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides);
 
-/// Returns the topic that `events=` names, for a queue of `project`. Errors: INVALID_ARGUMENT.
-[[nodiscard]] StatusOr<TopicName> EventsTopicName(const std::string& project,
-                                                  std::string_view topic);
-/// Returns the full name of the events topic in the overrides, or an empty text if they do not name
-/// a valid topic.
-[[nodiscard]] std::string EventsTopicIn(const std::string& project,
-                                        const std::vector<Header>& overrides);
+/// Returns the topic that the option `events` or `results` names, for a queue of `project`.
+/// Errors: INVALID_ARGUMENT.
+[[nodiscard]] StatusOr<TopicName> TopicOfOption(const std::string& project, std::string_view option,
+                                                std::string_view topic);
+
+/// The full names of the topics to which a queue publishes. Each is empty if there is none.
+struct QueueTopics {
+  std::string events;
+  std::string results;
+
+  [[nodiscard]] bool empty() const { return events.empty() && results.empty(); }
+};
+/// Returns the valid topics that the overrides name.
+[[nodiscard]] QueueTopics TopicsIn(const std::string& project,
+                                   const std::vector<Header>& overrides);
+
+/// Rewrites a rate in any of the forms that flags accept (ParseRate) in one of the forms of these
+/// headers, which every release reads. Other text is returned as it is.
+[[nodiscard]] std::string RateForHeader(std::string_view text);
 
 /// Reads the value of a task's Sluice-Key-Limits.
 [[nodiscard]] StatusOr<KeyLimits> ParseKeyLimits(std::string_view text);

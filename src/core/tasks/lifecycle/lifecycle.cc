@@ -11,6 +11,7 @@
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/host_line.h"
 #include "core/tasks/keys/key_request.h"
+#include "core/tasks/lifecycle/results.h"
 
 namespace sluice::core {
 
@@ -57,6 +58,7 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
     flow.earliest_waiting = std::min(flow.earliest_waiting, body->schedule_time);
   queue.flows.TaskAdded(flow);
   queue.activity.Created();
+  WarnIfResultsWait(state, queue);
   NoteCopyState(state, queue.incarnation(), body->task_id, body->sequence, CopyState::kWaiting);
   flow.window.Insert(entry);
   JoinLineEarly(state, queue, flow, *body);
@@ -72,7 +74,9 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   std::shared_ptr<const TaskBody> sent =
       WithKeySettings(task.body, flow.settings(), queue.queue.config.targets,
                       state.limits.compatibility.is_strict());
-  const std::size_t bytes = BytesOf(task.body->request) * (sent == task.body ? 1 : 2);
+  const bool wants_result = queue.results.topic != nullptr;
+  const std::size_t bytes = BytesOf(task.body->request) * (sent == task.body ? 1 : 2) +
+                            (wants_result ? kResultBytesMax : 0);
   const SentRequest request{.start_time = now,
                             .bytes = static_cast<std::int64_t>(bytes),
                             .is_retry = task.progress.dispatch_count > 0};
@@ -120,7 +124,8 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                                       .admission = *std::move(admission),
                                       .flow = &flow,
                                       .redirections = flow.redirections,
-                                      .resets = flow.resets});
+                                      .resets = flow.resets,
+                                      .results_topic = queue.results.topic});
   state.CountLiveAttempts(queue, 1);
   const std::int32_t attempts_max = RetryConfigOf(*task.body, queue.queue.config).max_attempts;
   state.effects.attempts.push_back(StartAttempt{
@@ -130,9 +135,11 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
       .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
       .targets = queue.queue.config.targets,
       .omits_key_headers = queue.has_key_settings() || queue.options.flow_mode != FlowMode::kOff,
-      .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict(),
+      .omits_option_headers =
+          wants_result || (queue.queue.has_options && !state.limits.compatibility.is_strict()),
       .user_agent = queue.options.user_agent,
-      .may_be_last = attempts_max >= 0 && in_flight.task.progress.dispatch_count >= attempts_max});
+      .may_be_last = attempts_max >= 0 && in_flight.task.progress.dispatch_count >= attempts_max,
+      .wants_result = wants_result});
   Task started = in_flight.task;
   UpdateFlow(state, queue, flow);
   return started;
