@@ -26,10 +26,10 @@ class FailedStart(StartCase):
         self.sluice("tasks", "create", "q", NOWHERE, "--body", "kept")
 
     def digests(self):
-        """Leaves out the lock, which names the process that last held it."""
+        """Leaves out the lock, which names the process that last held it, and the reserve, which has no data."""
         data = self.folder / "data"
         return {str(path.relative_to(data)): hashlib.sha256(path.read_bytes()).hexdigest()
-                for path in data.rglob("*") if path.is_file() and path != data / "LOCK"}
+                for path in data.rglob("*") if path.is_file() and path not in (data / "LOCK", data / "RESERVE")}
 
     def assert_changes_nothing(self, phrase, *flags, **options):
         self.server.stop()

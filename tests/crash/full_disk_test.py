@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests a full disk with a small file system (docs/adr/0015). When the disk is nearly full, the server
-refuses new work and is not ready, but continues with everything else. When no write is possible, the
-process ends, and the next start has all acknowledged data.
+refuses new work and is not ready, but continues with everything else. When no write is possible, it waits.
 
 Requires Linux with user namespaces, and is skipped without them.
 """
@@ -20,7 +19,7 @@ import pytest
 from google.api_core import exceptions
 
 from buckets import MockS3
-from calls import run_program
+from calls import run_program, try_request
 from options import BINARY, NAMESPACE_FOLDER
 from pubsub import SOON, PubsubTest, http_call, ids, metric, texts
 from server import Server, Target, wait_until
@@ -81,6 +80,7 @@ def test_a_start_that_cannot_replay_the_log_says_how_much_space_to_add(request):
     server.kill()
     for incomplete in disk.glob("log/*.new"):  # A start would delete this segment, and then have enough space.
         incomplete.unlink()
+    (disk / "RESERVE").unlink()
     mebibytes = (shutil.disk_usage(disk).used >> 20) + 2
     resize(disk, mebibytes)
     refused = run_program(BINARY, "serve", "--data-dir", disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)
@@ -271,34 +271,96 @@ class FullDisk(PubsubTest):
         self.kill_and_start()
         self.assertEqual(Traffic(self.server.address).bodies("busy", len(left)), [each.message.data for each in left])
 
-    def test_a_server_that_cannot_write_ends_and_comes_back_whole(self):
+    def take_all_space(self):
+        with contextlib.suppress(OSError), open(self.ballast, "ab") as file:
+            os.posix_fallocate(file.fileno(), file.tell(), shutil.disk_usage(self.disk).free)
+
+    def test_a_server_starts_and_delivers_although_another_program_has_taken_all_space(self):
         self.new_pair()
-        exact = self.subscription + "-exact"
-        self.new_subscription(exact, enable_exactly_once_delivery=True, ack_deadline_seconds=600)
         self.publish(*"abcd")
+        self.take_all_space()
+        self.wait_ready(False)
         self.ack(self.pull_until(4)[:2])
-        held = self.pull_until(4, exact)
-        self.ack(held[:2], exact)
+        self.take_all_space()
+        self.kill_and_start()
+        self.assertEqual(sorted(texts(self.pull_until(2))), ["c", "d"])
+        self.subscriber.delete_subscription(subscription=self.subscription)
+        self.ballast.unlink()
+        self.wait_ready(True)
+        wait_until(lambda: os.path.getsize(f"{self.disk}/RESERVE") == 64 << 20, SOON, self.server.output)
 
-        def has_ended():
+    def test_subscriptions_and_jobs_stop_near_the_end_of_the_reserve_and_say_so(self):
+        self.new_pair()
+        self.publish("waits")
+        receiver = self.enterContext(Target())
+        parent = self.topic.split("/topics/")[0] + "/locations/l"
+        job = {"name": f"{parent}/jobs/stopped", "schedule": "every 24 hours", "httpTarget": {"uri": receiver.url}}
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{parent}/jobs", job)[0], 200)
+        self.server.stop()
+        os.unlink(f"{self.disk}/RESERVE")
+        self.leave_free(40)
+        type(self).start()
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
+        self.assertEqual(self.explain(self.subscription)["waits"][0]["reason"], "DISK_SLOWDOWN")
+        wait_until(lambda: "disk" in self.explain(job["name"])["summary"], ENDS_SOON, lambda: str(self.explain(job["name"])))
+        self.assertEqual((self.pull(), receiver.count()), ([], 0))
+        self.ballast.unlink()
+        self.assertEqual(texts(self.pull_until(1)), ["waits"])
+        receiver.wait_for(1)
+        self.assertEqual(http_call(self.server, "DELETE", f"/v1/{job['name']}")[0], 200)
+
+    def make_a_write_wait(self, subscription, leased):
+        """The reserve is lost, as it is to an ordinary user when root has filled the disk."""
+        begun = self.server.whole_output().count("disk_wait_began")
+
+        def waits():
             """The server may have just flushed, or freed some space, so this refills the disk and makes a change to store."""
-            with contextlib.suppress(OSError), open(self.ballast, "ab") as file:
-                state = os.statvfs(self.disk)
-                os.posix_fallocate(file.fileno(), file.tell(), state.f_bavail * state.f_frsize)
-            with contextlib.suppress(exceptions.ServiceUnavailable):
-                self.subscriber.modify_ack_deadline(subscription=exact, ack_ids=ids(held[2:]), ack_deadline_seconds=600, retry=None)
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                self.server.process.wait(1)
-            return self.server.process.poll() is not None
+            os.truncate(f"{self.disk}/RESERVE", 0)
+            self.take_all_space()
+            with contextlib.suppress(exceptions.GoogleAPICallError):
+                self.subscriber.modify_ack_deadline(subscription=subscription, ack_ids=ids(leased), ack_deadline_seconds=600, retry=None, timeout=1)
+            return self.server.whole_output().count("disk_wait_began") > begun
 
-        wait_until(has_ended, ENDS_SOON, self.server.output)
-        self.assertEqual(self.server.process.returncode, 1, self.server.output())
-        self.assertIn("FATAL", self.server.output())
-        self.leave_free(0)
-        again = run_program(self.BINARY, "serve", "--data-dir", self.disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)
-        self.assertIn("is full", again.stderr)
+        wait_until(waits, ENDS_SOON, self.server.output)
+
+    def test_a_server_that_cannot_write_waits_says_so_and_still_stops(self):
+        self.new_pair(enable_exactly_once_delivery=True, ack_deadline_seconds=600)
+        self.publish(*"abcd")
+        held = self.pull_until(4)
+        self.ack(held[:2])
+        self.make_a_write_wait(self.subscription, held[2:])
+        self.assertIn("waits until you add space", try_request(self.server.address, "GET", "/healthz")[1])
+        self.assertEqual(metric(self.server, "sluice_disk_waiting"), 1)
+        self.ballast.unlink()
+        wait_until(lambda: "disk_wait_ended" in self.server.whole_output(), SOON, self.server.output)
+        self.wait_ready(True)
+
+        self.make_a_write_wait(self.subscription, held[2:])
+        self.server.process.terminate()
+        self.assertEqual(self.server.process.wait(SOON), 1, self.server.output())
         self.ballast.unlink()
         type(self).start()
-        self.assertEqual(sorted(texts(self.pull_until(2))), ["c", "d"])  # their leases have ended
-        self.assertEqual(self.pull(subscription=exact), [])  # leases with exactly-once delivery remain valid
-        self.ack(held[2:], exact)
+        self.assertEqual((self.pull(), self.explain(self.subscription)["backlog"]), ([], 2))  # the leases remain valid
+        self.ack(held[2:])
+
+    def test_a_queue_with_results_waits_for_room_but_keeps_the_answers_of_open_attempts(self):
+        self.new_pair()
+        self.wait_ready(True)
+        parent, released = self.topic.split("/topics/")[0] + "/locations/l", threading.Event()
+        queue = f"{parent}/queues/paid"
+        provider = self.enterContext(Target(lambda request: released.wait() and (200, {}, request.body)))
+        self.addCleanup(released.set)
+        options = {"headerOverrides": [{"header": {"key": "Sluice-Queue", "value": f"results={self.topic}"}}]}
+        http_call(self.server, "POST", f"/v2/{parent}/queues", {"name": queue, "httpTarget": options, "rateLimits": {"maxConcurrentDispatches": 1}})
+        for body in "YQ==", "Yg==":
+            http_call(self.server, "POST", f"/v2/{queue}/tasks", {"task": {"httpRequest": {"url": provider.url, "body": body}}})
+        provider.wait_for(1)
+        self.take_all_space()
+        self.wait_ready(False)
+        released.set()
+        self.assertEqual(texts(self.pull_until(1)), ["a"])
+        self.assertRegex(self.explain(queue)["summary"], f"disk is too full .* {self.topic}")
+        self.assertEqual(provider.count(), 1)
+        self.ballast.unlink()
+        self.assertEqual(texts(self.pull_until(1)), ["b"])
+        self.assertEqual(http_call(self.server, "DELETE", f"/v2/{queue}")[0], 200)

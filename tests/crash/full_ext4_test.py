@@ -117,10 +117,10 @@ def test_a_healthy_backlog_whose_deliveries_take_more_space_than_they_free_never
     rig.server.stop()
     rig.server.start()
     rig.ballast.touch()
-    rig.wait_for("named", has("warnings", "DISK_FULL"), free_mib=52)
+    rig.wait_for("named", has("warnings", "DISK_FULL"), free_mib=0)
 
     rig.sluice("queues", "resume", "named")
-    rig.wait_for("named", has("waits", "DISK_SLOWDOWN"), free_mib=52)
+    rig.wait_for("named", has("waits", "DISK_SLOWDOWN"), free_mib=0)
     rig.server.kill()
     rig.server.start()
     rig.ballast.unlink()
@@ -135,11 +135,12 @@ def test_a_purge_frees_the_space_that_lets_stopped_queues_continue(rig):
     rig.create("healthy", ["/good"], 100, 100)
     rig.create("purged", ["/good"], SMALL_COUNT, 2000, id_length=32)
     rig.server.stop()
+    (rig.disk / "RESERVE").unlink()  # The start then gets a smaller one.
+    with open(rig.ballast, "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(rig.disk).free - (44 << 20))
     rig.server.start()
-    rig.ballast.touch()
-    rig.wait_for("healthy", has("warnings", "DISK_FULL"), free_mib=39)
     rig.sluice("queues", "resume", "healthy")
-    rig.wait_for("healthy", has("waits", "DISK_SLOWDOWN"), free_mib=39)
+    rig.wait_for("healthy", has("waits", "DISK_SLOWDOWN"), free_mib=0)
 
     rig.ballast.rename(rig.disk / "kept")
     rig.sluice("queues", "purge", "purged")

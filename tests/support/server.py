@@ -36,6 +36,7 @@ class Server:
         self.host = host
         self.environment = environment
         self.has_many_cores = has_many_cores
+        self.launcher = []  # a command that runs its arguments, such as nsenter
         self.process = None
         self.port = None
         self._output = None
@@ -48,7 +49,7 @@ class Server:
         shows_many_cores = many_cores.CAN_BE_SHOWN and (self.has_many_cores or many_cores.IS_FOR_ALL_SERVERS)
         environment = many_cores.added_to(self.environment) if shows_many_cores else self.environment
         self.process = subprocess.Popen(
-            [self.binary, "serve", "--listen", f"{self.host}:{port}", "--data-dir", self.data_dir,
+            [*self.launcher, self.binary, "serve", "--listen", f"{self.host}:{port}", "--data-dir", self.data_dir,
              "--port-file", str(port_file), *self.arguments],
             stdout=self._output, stderr=subprocess.STDOUT, env=environment, process_group=self.PROCESS_GROUP)
         end_with_the_test(self.process)
