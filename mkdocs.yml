@@ -35,6 +35,7 @@ nav:
   - Guides:
       - guides/delayed-tasks.md
       - guides/webhooks.md
+      - guides/call-an-api.md
       - guides/customer-webhooks.md
       - guides/webhooks-in-production.md
       - guides/sending-again.md
@@ -73,6 +74,7 @@ nav:
       - reference/cli.md
       - reference/keys.md
       - reference/signatures.md
+      - reference/results.md
       - reference/history.md
       - reference/erasure.md
       - reference/jobs.md

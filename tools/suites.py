@@ -129,7 +129,7 @@ RULES = [
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("transfer_commands", f"{ADMIN} {API} lib/gcp lib/runner"),
     Rule("audit|dead_letter_safety|declared_jobs|failing_batch|flow_control|help|history|http_in_practice|jobs|keys|openapi|project_hints|queue_options|signatures", f"{ADMIN} {API}"),
-    Rule("api_keys", f"{ADMIN} {API} src/access src/dispatch"),
+    Rule("api_keys|results", f"{ADMIN} {API} {ENGINE} src/access src/dispatch"),
     Rule("erasure", f"{ADMIN} {STORAGE}"),
     Rule("time_run", f"{ADMIN} src/core src/engine packaging/python"),
     Rule("tls_clients", "src/net src/dispatch src/kafka src/postgres src/server src/cli lib/gcp"),

@@ -60,6 +60,8 @@ class ArchiveCase(ClusterCase):
         self.assertEqual(clients.task_bodies(), sorted([b"task", *later_tasks]))
         if format_of(archive) >= 7:
             self.assertRegex(self.command(owner, "queues", "show", QUEUE).stdout, r"jitter +true")
+        if format_of(archive) >= 8:
+            self.assertIn("topics/answers does not exist", self.command(owner, "explain", QUEUE).stdout)
         self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)
         self.assertTrue(list(clients.publisher.list_topics(project="projects/released")))
         self.assertEqual(owner.status()["format"], max(format_of(archive), FORMAT_OLDEST_WRITTEN))

@@ -25,6 +25,10 @@ class ReleasedTest(ArchiveCase):
         clients.create_task(b"task")
         if format_of(archive) >= 7:
             self.command(node, "queues", "update", QUEUE, "--jitter")
+        if format_of(archive) >= 8:
+            self.assertIn("raise-format", self.command(node, "queues", "update", QUEUE, "--results", "answers", code=1).stderr)
+            self.command(node, "cluster", "raise-format", "--yes")
+            self.command(node, "queues", "update", QUEUE, "--results", "answers")
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
         clients.publisher.publish(topic=TOPIC, messages=[{"data": each} for each in MESSAGES])
