@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // A minimal HTTP target for benchmarks of the sender: one thread, epoll, keep-alive, and status 200
-// without a body for every request. It only parses Content-Length; chunked bodies are not
-// supported.
+// for every request, by default without a body. It only parses Content-Length; chunked bodies are
+// not supported.
 //
-//   sluice_bench_http_sink [--port N] [--delay-us N]
+//   sluice_bench_http_sink [--port N] [--delay-us N] [--answer-bytes N]
 //
 // Prints `port N` when it listens, and `requests N` when it is ended by SIGTERM or SIGINT. `GET
 // /count` returns the number of requests, without this one.
@@ -39,7 +39,6 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr std::size_t kReadBytes = 64 * 1024;
 constexpr std::size_t kRequestBytesMax = 16u << 20;
 constexpr int kEventsMax = 512;
-constexpr std::string_view kAnswer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 
 [[noreturn]] void Die(std::string_view what) {
   fmt::print(stderr, "http_sink: {} failed, errno {}\n", what, errno);
@@ -79,7 +78,10 @@ struct Delayed {
 
 class Sink {
  public:
-  Sink(std::uint16_t port, std::chrono::microseconds delay) : delay_(delay) {
+  Sink(std::uint16_t port, std::chrono::microseconds delay, std::size_t answer_bytes)
+      : delay_(delay),
+        answer_(fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", answer_bytes,
+                            std::string(answer_bytes, 'x'))) {
     listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (listener_ < 0) Die("socket");
     const int on = 1;
@@ -126,7 +128,7 @@ class Sink {
       }
       while (!delayed_.empty() && delayed_.front().due <= SteadyClock::now()) {
         const auto found = connections_.find(delayed_.front().connection);
-        if (found != connections_.end()) Send(found->second.fd, kAnswer);
+        if (found != connections_.end()) Send(found->second.fd, answer_);
         delayed_.pop_front();
       }
     }
@@ -189,7 +191,7 @@ class Sink {
     }
     ++requests_;
     if (delay_.count() == 0) {
-      Send(fd, kAnswer);
+      Send(fd, answer_);
     } else {
       delayed_.push_back({SteadyClock::now() + delay_, id});
     }
@@ -206,6 +208,7 @@ class Sink {
   }
 
   std::chrono::microseconds delay_;
+  const std::string answer_;
   int listener_ = -1;
   int signals_ = -1;
   int epoll_ = -1;
@@ -221,11 +224,13 @@ class Sink {
 int main(int argc, char** argv) {
   std::uint64_t port = 0;
   std::uint64_t delay_us = 0;
+  std::uint64_t answer_bytes = 0;
   for (int i = 1; i + 1 < argc; i += 2) {
     const std::string_view flag = argv[i];
     if (flag == "--port") port = NumberOf(argv[i + 1]);
     if (flag == "--delay-us") delay_us = NumberOf(argv[i + 1]);
+    if (flag == "--answer-bytes") answer_bytes = NumberOf(argv[i + 1]);
   }
-  Sink(static_cast<std::uint16_t>(port), std::chrono::microseconds(delay_us)).Run();
+  Sink(static_cast<std::uint16_t>(port), std::chrono::microseconds(delay_us), answer_bytes).Run();
   return 0;
 }

@@ -116,10 +116,11 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  &O::delivery, &D::client_cert));
   add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
                  &O::delivery, &D::client_key));
-  add(TextOption("dispatch.signing_secrets", "FILE",
-                 "File of API keys, and of secrets for signing tasks, which name their secret in the header "
-                 "Sluice-Sign. Sluice reloads the file when it changes.",
-                 &O::delivery, &D::signing_secrets));
+  add(TextOption(
+      "dispatch.signing_secrets", "FILE",
+      "File of API keys, and of secrets for signing tasks, which name their secret in the header "
+      "Sluice-Sign. Sluice reloads the file when it changes.",
+      &O::delivery, &D::signing_secrets));
   add(IntegerOption("dispatch.response_bytes_max", 0, kKeptResponseBytesMax,
                     "How many bytes of the response body to keep when an attempt or push fails. "
                     "Use 0 to keep no responses.",

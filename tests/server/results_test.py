@@ -100,7 +100,7 @@ class Results(ResultTest):
         self.assertIn(f"{TOPIC} does not exist", self.sluice("queues", "create", "enrich", "--results", "answers").stderr)
         self.create(provider.url, "row")
         for command, cause in ((("topics", "create", "answers"), "has no subscription,"),
-                               (("subscriptions", "create", "some", "--topic", "answers", "--filter", "attributes:type"), "without a filter")):
+                               (("subscriptions", "create", "some", "--topic", "answers", "--message-filter", "attributes:type"), "without a filter")):
             self.sluice(*command)
             self.assertEqual(self.explain()["status"], "STALLED")
             for name in QUEUE, f"{QUEUE}/tasks/row":
@@ -120,7 +120,7 @@ class Results(ResultTest):
         provider.wait_for(2)
         self.sluice("tasks", "run", "enrich/twice")
         self.sluice("tasks", "delete", "enrich/deleted")
-        self.sluice("queues", "update", "enrich", "--results", "")
+        self.sluice("queues", "update", "enrich", "--results", "default")
         self.create(provider.url, "later", "--header", "Sluice-Reference: r")
         self.assertIn("r", [each.header("Sluice-Reference") for each in provider.wait_for(4)])
         released.set()
@@ -131,7 +131,7 @@ class Results(ResultTest):
         provider, released = self.hold()
         self.create(provider.url, "row")
         provider.wait_for(1)
-        self.sluice("subscriptions", "delete", "store", "--yes")
+        self.sluice("subscriptions", "delete", "store")
         released.set()
         self.sluice("wait", "queues/enrich")
         letter = self.dead_letters()["row"]
@@ -222,7 +222,7 @@ class Batches(CommandTest):
         with self.assertRaises(subprocess.TimeoutExpired):
             waiting.wait(2)
         self.server.start(self.server.port)
-        self.sluice("queues", "purge", "enrich", "--yes")
+        self.sluice("queues", "purge", "enrich")
         self.assertEqual(waiting.wait(SOON), 0, self.read("out"))
 
     def test_all_flags_take_rates_in_the_same_forms(self):
