@@ -149,7 +149,7 @@ TEST_F(ManifestTest, ACrashDuringAReplacementLosesOnlyTheRunningFlush) {
 TEST(ManifestDeletion, TheManifestThatCurrentNamesIsNeverDeleted) {
   const ScratchDir dir;
   rocksdb::Options options;
-  const std::unique_ptr<rocksdb::Env> limited = LimitCompactionSpace(0, &options);
+  const std::unique_ptr<rocksdb::Env> limited = LimitCompactionSpace({}, &options);
   const auto survives_deletion = [&](const std::string& name) {
     const std::string path = dir.path() + "/" + name;
     std::ofstream(path) << "content";

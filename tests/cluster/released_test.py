@@ -27,7 +27,7 @@ class ReleasedTest(ArchiveCase):
             self.command(node, "queues", "update", QUEUE, "--jitter")
         if format_of(archive) >= 8:
             self.assertIn("raise-format", self.command(node, "queues", "update", QUEUE, "--results", "answers", code=1).stderr)
-            self.command(node, "cluster", "raise-format", "--yes")
+            self.command(node, "cluster", "raise-format")
             self.command(node, "queues", "update", QUEUE, "--results", "answers")
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
@@ -38,7 +38,7 @@ class ReleasedTest(ArchiveCase):
         for offset, record in enumerate(self.brokers.records(self.topic)):
             (folder / "topic" / f"{offset:06}").write_bytes(record)
         with tarfile.open(archive, "w:xz") as packed:
-            packed.add(folder, ".", filter=lambda each: None if "/store/LOG" in each.name else each)
+            packed.add(folder, ".", filter=lambda each: None if "/store/LOG" in each.name or each.name.endswith("/RESERVE") else each)
 
     def test_nodes_continue_their_topic(self):
         if name := os.environ.get("SLUICE_MAKE_ARCHIVE"):

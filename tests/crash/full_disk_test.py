@@ -108,6 +108,7 @@ class FullDisk(PubsubTest):
         super().setUp()
         self.ballast = pathlib.Path(self.disk) / "ballast"
         self.addCleanup(self.ballast.unlink, missing_ok=True)
+        self.wait_ready(True)
 
     def leave_free(self, mebibytes):
         """Fills the disk except for the given number of bytes."""
@@ -121,6 +122,8 @@ class FullDisk(PubsubTest):
         wait_until(lambda: (http_call(self.server, "GET", "/healthz")[0] == 200) == is_ready, SOON,
                    lambda: str(http_call(self.server, "GET", "/healthz")))
         self.assertEqual(http_call(self.server, "GET", "/readyz")[0], 200)
+        # The health follows the disk once a second, so it can miss a short refusal.
+        wait_until(lambda: (http_call(self.server, "PUT", "/v1/projects/p/topics/probe", {})[0] != 429) == is_ready, SOON, self.server.output)
         with grpc.insecure_channel(self.server.address) as channel:
             check = channel.unary_unary("/grpc.health.v1.Health/Check")
             wait_until(lambda: check(b"") == (SERVING if is_ready else NOT_SERVING), SOON,
@@ -156,7 +159,6 @@ class FullDisk(PubsubTest):
 
     def test_the_explanation_of_a_queue_names_the_dead_letters_that_fill_the_disk(self):
         queue = "projects/p/locations/l/queues/failing"
-        self.wait_ready(True)
         http_call(self.server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue, "retryConfig": {"maxAttempts": 1}})
         receiver = self.enterContext(Target(lambda _: 400))
         for _ in range(5):
@@ -214,7 +216,6 @@ class FullDisk(PubsubTest):
 
     def test_an_erasure_waits_for_space_and_says_so(self):
         queue = "projects/p/locations/l/queues/erased"
-        self.wait_ready(True)
         http_call(self.server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue})
         self.leave_free(100)
         self.wait_ready(False)
@@ -345,7 +346,6 @@ class FullDisk(PubsubTest):
 
     def test_a_queue_with_results_waits_for_room_but_keeps_the_answers_of_open_attempts(self):
         self.new_pair()
-        self.wait_ready(True)
         parent, released = self.topic.split("/topics/")[0] + "/locations/l", threading.Event()
         queue = f"{parent}/queues/paid"
         provider = self.enterContext(Target(lambda request: released.wait() and (200, {}, request.body)))

@@ -334,6 +334,26 @@ def make_attempts(api, expected):
     expected["attempts"] = [{field: task[field] for field in ("name", "attempts", "sent_url", "no_retry") if field in task} for task in explained]
 
 
+def make_results(api, expected):
+    """A result, a 2xx that gave none, and a task that waits."""
+    queue, target = queue_name("results"), Target(lambda request: (200, {}, b"answer" if request.path == "/whole" else b"x" * (2 << 20)))
+    api.publisher.create_topic(name=topic_name("answers"))
+    api.subscriber.create_subscription(name=subscription_name("answers"), topic=topic_name("answers"))
+    overrides = [{"header": {"key": "Sluice-Queue", "value": "results=answers"}}]
+    api.tasks.create_queue(parent=PARENT, queue={"name": queue, "http_target": {"header_overrides": overrides}})
+
+    def add(name):
+        request = {"url": f"{target.url}/{name}", "headers": {"Sluice-Reference": name}}
+        api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/{name}", "http_request": request})
+
+    add("whole")
+    add("large")
+    assert api.http("POST", "/admin/v1/wait", {"names": [queue]})["idle"]
+    api.tasks.pause_queue(name=queue)
+    add("waiting")
+    expected["results"] = queue
+
+
 def make_job(api, expected):
     """A paused job that has skipped some runs."""
     name = f"{PARENT}/jobs/paused"
@@ -390,6 +410,7 @@ def main():
     make_keys(life.api, expected)
     make_history(life.api, expected)
     make_attempts(life.api, expected)
+    make_results(life.api, expected)
     make_topics(life.api, expected)
     use_messages(life.api, expected)
     then = life.end()
@@ -427,6 +448,7 @@ def main():
     pathlib.Path(folder, "expected.json").write_text(json.dumps(expected, indent=1, sort_keys=True) + "\n")
     for notes in pathlib.Path(folder, "data", "store").glob("LOG*"):  # RocksDB's notes to people
         notes.unlink()
+    pathlib.Path(folder, "data", "RESERVE").unlink()
     subprocess.run(["tar", "--sparse", "--sort=name", "--owner=0", "--group=0", "-C", folder, "-cJf",
                     options.archive.resolve(), "data", "sink", "expected.json"], check=True)
     shutil.rmtree(folder)

@@ -98,7 +98,7 @@ class Check:
         # The stored task names the ephemeral port of a former receiver, which another test may be using now.
         self.redirect(f"{PARENT}/queues/retried", CLOSED_PORT)
         for part in (self.job, self.key_records, self.history, self.attempts, self.names, self.acknowledgements, self.deliveries, self.schemas,
-                     self.seeks, self.sinks, self.pushes, self.dead_letters, self.sending, self.keys):
+                     self.seeks, self.sinks, self.pushes, self.dead_letters, self.sending, self.keys, self.results):
             try:
                 part()
             except Exception as error:  # the other parts are still reported
@@ -237,6 +237,20 @@ class Check:
             self.that("one task of each key in an hour",
                       holds(sorted(each.path for each in target.requests[3 * number - 3:]), [f"/{key}{number}" for key in "abc"]))
             self.api.advance(by="61m")
+
+    def results(self):
+        """A task that waited in a queue with results gives one."""
+        if not (queue := self.expected.get("results")):
+            return
+        target = Target(lambda _: (200, {}, b"later"))
+        self.api.tasks.update_queue(queue={"name": queue, "http_target": {"uri_override": {"port": port_of(target)}}},
+                                    update_mask={"paths": ["http_target.uri_override"]})
+        self.api.tasks.resume_queue(name=queue)
+        self.api.advance(by="10s")
+        wait_until(lambda: target.count() > 0, SOON, str)
+        self.api.http("POST", "/admin/v1/wait", {"names": [queue]})
+        newest = self.api.backlog(f"{PROJECT}/subscriptions/answers")[-1]
+        self.that("a result", holds(newest, {"data": base64.b64encode(b"later").decode(), "attributes": {"reference": "waiting"}}))
 
     def dead_letters(self):
         target = Target()
