@@ -211,7 +211,9 @@ class ResultWorkload final : public Workload {
     outcome.is_result_lost = outcome.http_status == 200 && random_.OneIn(10);
     if (outcome.http_status == 200 && !outcome.is_result_lost) {
       std::string body = fmt::format("answer {} to {}", task.answers.size(), id);
-      body.append(random_.Below(random_.Pick<std::uint64_t>(10, 10, world_.has_small_disk() ? 300'000 : 30'000)), '.');
+      body.append(random_.Below(random_.Pick<std::uint64_t>(
+                      10, 10, world_.has_small_disk() ? 300'000 : 30'000)),
+                  '.');
       task.answers.insert(body);
       outcome.result = std::make_shared<const core::WholeResponse>("text/plain", "", body);
     }

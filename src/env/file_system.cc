@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "env/file_system.h"
+#include "env/space_reserve.h"
 
 namespace sluice::env {
 namespace {
@@ -91,7 +92,10 @@ Status WriteFileAtomically(FileSystem& fs, const std::string& path, std::string_
 
 Status WriteFileAtomically(FileSystem& fs, const std::string& path,
                            std::span<const std::string_view> parts) {
-  SLUICE_RETURN_IF_ERROR(WriteDraft(fs, path, parts));
+  // A draft is written anew each time, so unlike other writes, this one can be repeated.
+  SpaceReserve* const reserve = fs.space_reserve();
+  const auto write = [&] { return WriteDraft(fs, path, parts); };
+  SLUICE_RETURN_IF_ERROR(reserve == nullptr ? write() : reserve->Spend(0, write));
   return PublishDraft(fs, path);
 }
 

@@ -15,6 +15,7 @@
 // system; INTERNAL for an error of the disk. After a failed write or sync the state of the affected
 // bytes is unknown, and a later successful sync proves nothing, since Linux marks the pages clean.
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -92,9 +93,14 @@ struct FileStat {
   bool is_directory = false;
 };
 
+class SpaceReserve;
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
+
+  /// The reserve from which WriteFileAtomically takes its space on a full disk. It may be null.
+  [[nodiscard]] SpaceReserve* space_reserve() const { return space_reserve_; }
 
   /// Errors: NOT_FOUND, also for a missing folder, and ALREADY_EXISTS, depending on the mode.
   virtual StatusOr<std::unique_ptr<File>> Open(const std::string& path, OpenMode mode) = 0;
@@ -130,6 +136,24 @@ class FileSystem {
 
   /// Bytes an unprivileged writer can still allocate on the device of `dir`.
   virtual StatusOr<std::uint64_t> FreeBytes(const std::string& dir) const = 0;
+
+ private:
+  friend class SpaceReserveUse;
+  std::atomic<SpaceReserve*> space_reserve_ = nullptr;
+};
+
+/// Gives `files` a reserve for as long as this object lives.
+class SpaceReserveUse {
+ public:
+  SpaceReserveUse(FileSystem& files, SpaceReserve* reserve) : files_(files) {
+    files_.space_reserve_ = reserve;
+  }
+  SpaceReserveUse(const SpaceReserveUse&) = delete;
+  SpaceReserveUse& operator=(const SpaceReserveUse&) = delete;
+  ~SpaceReserveUse() { files_.space_reserve_ = nullptr; }
+
+ private:
+  FileSystem& files_;
 };
 
 /// `dir` and `name` with one separator between them.

@@ -275,14 +275,19 @@ void Membership::BeginHandOver(std::string successor, const char* reason) {
 }
 
 void Membership::HandOverWhenDiskIsFull() {
-  constexpr Duration kCheckInterval = absl::Seconds(1);
-  if (parts_.readiness->lacks_space()) {
-    auto successor = router()->roster().FindSuccessorWithRoom(std::chrono::steady_clock::now());
-    if (successor)
+  Duration pause = absl::Seconds(1);
+  auto successor = parts_.readiness->lacks_space()
+                       ? router()->roster().FindSuccessorWithRoom(std::chrono::steady_clock::now())
+                       : std::nullopt;
+  if (successor) {
+    const Status status = parts_.process->CheckRestart();
+    if (status.ok())
       return BeginHandOver(*std::move(successor),
                            "its disk is nearly full, and a standby has room");
+    parts_.log->Warn("hand_over_refused", {{"reason", Message(status)}});
+    pause = absl::Minutes(1);
   }
-  disk_watch_.PostAfter(kCheckInterval, [this] { HandOverWhenDiskIsFull(); });
+  disk_watch_.PostAfter(pause, [this] { HandOverWhenDiskIsFull(); });
 }
 
 void Membership::PrepareStop() {

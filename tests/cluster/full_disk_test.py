@@ -28,6 +28,20 @@ class FullDiskTest(PostgresCase):
             if free := shutil.disk_usage(ballast.parent).free:
                 os.posix_fallocate(file.fileno(), file.tell(), free)
 
+    def test_an_owner_that_could_not_restart_stays(self):
+        cluster = self.start_cluster(0)
+        full, ballast = self.add_node_with_small_disk(cluster)
+        config = pathlib.Path(cluster.folder, "sluice.yaml")
+        config.write_text("{}")
+        full.arguments += ["--config", config]
+        cluster.start().owner()
+        cluster.add()
+        cluster.start()
+        config.write_text("mistyped: true")
+        self.take_all_space(ballast)
+        self.await_output(full, "hand_over_refused")
+        self.assertEqual(full.status()["owner"], full.address)
+
     def test_an_owner_hands_over_and_then_as_a_standby_waits_for_space(self):
         cluster = self.start_cluster(0)
         full, ballast = self.add_node_with_small_disk(cluster)

@@ -64,6 +64,23 @@ def test_all_uploads_of_a_backup_give_up_if_they_hold_space_that_the_server_need
         run_program("umount", disk)
 
 
+def test_a_server_without_free_space_makes_its_last_backup_and_starts_again(request):
+    disk = pathlib.Path(NAMESPACE_FOLDER, "with-last-backup")
+    disk.mkdir()
+    run_program("mount", "-t", "tmpfs", "-o", "size=400m", "none", disk)
+    request.addfinalizer(lambda: run_program("umount", disk))
+    bucket = MockS3()
+    request.addfinalizer(bucket.close)
+    config = pathlib.Path(NAMESPACE_FOLDER, "backups.yaml")
+    config.write_text(f"backup: {{to: '{bucket.url}', restore_if_empty: true}}")
+    server = Server(BINARY, disk, "--config", config, "--queues", "kept", environment=bucket.environment).start()
+    request.addfinalizer(server.kill)
+    for step in server.stop, server.start:
+        with open(disk / "ballast", "ab") as file, contextlib.suppress(OSError):
+            os.posix_fallocate(file.fileno(), file.tell(), shutil.disk_usage(disk).free)
+        step()
+
+
 def test_a_start_that_cannot_replay_the_log_says_how_much_space_to_add(request):
     disk = pathlib.Path(NAMESPACE_FOLDER, "with-replay")
     disk.mkdir()
@@ -290,23 +307,28 @@ class FullDisk(PubsubTest):
         self.wait_ready(True)
         wait_until(lambda: os.path.getsize(f"{self.disk}/RESERVE") == 64 << 20, SOON, self.server.output)
 
-    def test_subscriptions_and_jobs_stop_near_the_end_of_the_reserve_and_say_so(self):
+    def test_near_the_end_of_the_reserve_only_a_subscription_that_succeeds_goes_on(self):
         self.new_pair()
-        self.publish("waits")
+        failing = self.subscription + "-failing"
+        self.new_subscription(failing)
+        self.publish(*map(str, range(150)))
         receiver = self.enterContext(Target())
         parent = self.topic.split("/topics/")[0] + "/locations/l"
         job = {"name": f"{parent}/jobs/stopped", "schedule": "every 24 hours", "httpTarget": {"uri": receiver.url}}
         self.assertEqual(http_call(self.server, "POST", f"/v1/{parent}/jobs", job)[0], 200)
         self.server.stop()
         os.unlink(f"{self.disk}/RESERVE")
-        self.leave_free(40)
+        self.leave_free(30)
         type(self).start()
+        self.assertGreater(shutil.disk_usage(self.disk).free, 20 << 20, "a reserve that does not fit leaves room for other programs")
         self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
-        self.assertEqual(self.explain(self.subscription)["waits"][0]["reason"], "DISK_SLOWDOWN")
+        self.subscriber.modify_ack_deadline(subscription=failing, ack_ids=ids(self.pull_until(150, failing)), ack_deadline_seconds=0)
+        self.ack(self.pull_until(150))
+        self.assertEqual(self.explain(failing)["waits"][0]["reason"], "DISK_SLOWDOWN")
         wait_until(lambda: "disk" in self.explain(job["name"])["summary"], ENDS_SOON, lambda: str(self.explain(job["name"])))
-        self.assertEqual((self.pull(), receiver.count()), ([], 0))
+        self.assertEqual((self.pull(subscription=failing), receiver.count()), ([], 0))
         self.ballast.unlink()
-        self.assertEqual(texts(self.pull_until(1)), ["waits"])
+        self.pull_until(150, failing)
         receiver.wait_for(1)
         self.assertEqual(http_call(self.server, "DELETE", f"/v1/{job['name']}")[0], 200)
 

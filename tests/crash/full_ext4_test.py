@@ -137,7 +137,7 @@ def test_a_purge_frees_the_space_that_lets_stopped_queues_continue(rig):
     rig.server.stop()
     (rig.disk / "RESERVE").unlink()  # The start then gets a smaller one.
     with open(rig.ballast, "wb") as file:
-        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(rig.disk).free - (44 << 20))
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(rig.disk).free - (39 << 20))
     rig.server.start()
     rig.sluice("queues", "resume", "healthy")
     rig.wait_for("healthy", has("waits", "DISK_SLOWDOWN"), free_mib=0)

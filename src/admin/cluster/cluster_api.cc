@@ -109,8 +109,10 @@ telemetry::ClusterStats ClusterApi::stats() const {
 responses::Cluster ClusterApi::OwnView() const {
   const engine::ClusterView view = parts_.node->view();
   const NodeInfo& self = parts_.router->link().self();
-  std::vector<responses::ClusterNode> nodes(
-      {ClusterNodeOf(self, NameOf(view.replica_state), view.offset)});
+  std::vector<responses::ClusterNode> nodes({ClusterNodeOf(
+      self,
+      view.waits_for_space ? NameOfState(Standby::State::kDiskFull) : NameOf(view.replica_state),
+      view.offset)});
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);

@@ -14,4 +14,6 @@ namespace sluice::core {
 /// of the work that this took, in which examining one message counts as one.
 std::uint64_t ServeSubscription(MessageState& s, SubscriptionState& subscription);
 
+[[nodiscard]] bool IsStoppedForDisk(const MessageState& s, const SubscriptionState& sub);
+
 }  // namespace sluice::core

@@ -13,6 +13,14 @@
 
 namespace sluice::core {
 
+/// Which subscriptions a full disk stops. Acknowledgements free space, and failures only take it.
+enum class DiskStop : std::uint8_t {
+  kNone,
+  kFailing,  // those that have had kFailuresOnFullDiskMax more failures than successes since then
+  kAll,
+};
+inline constexpr std::int64_t kFailuresOnFullDiskMax = 100;
+
 struct MessageLimits {
   std::size_t topics_max = 10'000;
   std::size_t subscriptions_max = 10'000;

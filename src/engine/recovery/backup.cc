@@ -8,6 +8,7 @@
 #include "base/disk_reserve.h"
 #include "base/text.h"
 #include "env/file_system.h"
+#include "env/space_reserve.h"
 #include "env/sync_name.h"
 
 namespace sluice::engine {
@@ -25,6 +26,12 @@ struct FileCopy {
   bool is_complete = false;
 };
 
+/// A staged backup is on the data directory's disk, so it may use the reserve file.
+env::SpaceReserve& SpaceReserveOf(const BackupSource& source) {
+  env::SpaceReserve* const reserve = source.is_staged ? source.files.space_reserve() : nullptr;
+  return reserve == nullptr ? env::SpaceReserve::None() : *reserve;
+}
+
 /// Whether the backup may go on to write another `bytes_left` to `dir`.
 Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64_t bytes_left) {
   if (source.is_stopping) return Unavailable("the server is stopping");
@@ -35,7 +42,7 @@ Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64
   const bool is_shared = most - least <= source.free_bytes_reserve / 8;
   const std::uint64_t reserve = source.is_staged ? FreeBytesLeftByMoves(source.free_bytes_reserve)
                                                  : (is_shared ? 2 : 1) * source.free_bytes_reserve;
-  if (free >= reserve + bytes_left) return absl::OkStatus();
+  if (free + SpaceReserveOf(source).bytes() >= reserve + bytes_left) return absl::OkStatus();
   return ResourceExhausted(
       "the disk of {} has {} bytes free; the backup needs {} more, and leaves {} to the server",
       dir, free, bytes_left, reserve);
@@ -56,7 +63,8 @@ Status CopyPrefix(const BackupSource& source, const FileCopy& file, std::uint64_
         const std::uint64_t got,
         in->ReadAt(offset, std::min<std::uint64_t>(kCopyChunkBytes, bytes - offset), chunk.data()));
     if (got == 0) return DataLoss("{} ends at byte {}, before byte {}", from, offset, bytes);
-    SLUICE_RETURN_IF_ERROR(out->WriteAt(offset, std::string_view(chunk).substr(0, got)));
+    const auto write = [&] { return out->WriteAt(offset, std::string_view(chunk).substr(0, got)); };
+    SLUICE_RETURN_IF_ERROR(SpaceReserveOf(source).Spend(got, write));
     offset += got;
   }
   return out->SyncData();
