@@ -76,9 +76,7 @@ class CredentialFilter final : public net::HttpResponder::Target {
       Hide(node, "endpoint");
     if (!May(P("sluice.keys.update"), resource)) {
       if (node.contains("settings")) Hide(node["settings"], "url");
-      // A task that still waits shows the URL of its key in place of its own.
-      if (node.contains("key") && node.contains("schedule_time") && !node.contains("end_time"))
-        Hide(node, "url");
+      if (node.contains("has_key_url")) Hide(node, "url");
     } else if (May(P("cloudtasks.queues.update"), resource)) {
       return;
     }

@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/http_headers.h"
 #include "base/url.h"
@@ -18,34 +20,56 @@ namespace {
 constexpr std::size_t kRedactedBytesMin = 8;
 static_assert(kHidden.size() <= kRedactedBytesMin, "bounded text must stay within its bound");
 
-// src/console/web/secrets.js has the same words and rules.
-constexpr std::array<std::string_view, 7> kCredentialWords{
-    "cookie", "secret", "passw", "credential", "apikey", "jwt", "session"};
-/// A key or a token after one of these words only names something.
-constexpr std::array<std::string_view, 24> kHarmlessKinds{
-    "idempotency", "idempotent", "dedup",    "dedupe",  "deduplication", "partition",
-    "routing",     "shard",      "sharding", "order",   "ordering",      "sort",
-    "group",       "cache",      "event",    "message", "correlation",   "trace",
-    "object",      "record",     "entity",   "public",  "page",          "continuation"};
+/// A key after one of these words only names something.
+constexpr std::string_view kKindsOfPlainKeys[] = {
+    "partition", "routing", "shard",   "sharding", "order",       "ordering", "sort",      "group",
+    "cache",     "event",   "message", "trace",    "correlation", "object",   "record",    "entity",
+    "public",    "request", "unique",  "job",      "task",        "tenant",   "issue",     "s3",
+    "kafka",     "file",    "lock",    "row",      "primary",     "foreign",  "surrogate", "page"};
+constexpr std::string_view kKindsOfPlainTokens[] = {"page", "continuation", "next"};
 
-bool IsCredentialWord(std::string_view word, std::string_view previous) {
-  if (std::ranges::any_of(kCredentialWords,
-                          [word](std::string_view each) { return word.contains(each); }))
-    return true;
-  if (word.contains("auth")) return word != "author" && word != "authors" && word != "authority";
-  const std::size_t at = std::min(word.find("token"), word.find("key"));
-  if (at == std::string_view::npos || word.starts_with("keyword")) return false;
-  return !std::ranges::contains(kHarmlessKinds, at == 0 ? previous : word.substr(0, at));
+/// Returns whether `word` of a header's name, between its two neighbours, may name a secret.
+bool MayNameSecret(std::string_view previous, std::string_view word, std::string_view next) {
+  if (word.starts_with("author"))
+    return word.starts_with("authoriz") || word.starts_with("authoris");
+  if (word == "tokens") return false;  // a number, as in X-Max-Tokens
+  for (const std::string_view noun : {"key", "token"}) {
+    if (!word.ends_with(noun) || word == "apikey") continue;
+    const std::string_view kind =
+        word == noun ? previous : word.substr(0, word.size() - noun.size());
+    const auto plain_kinds =
+        noun == "key" ? std::span<const std::string_view>(kKindsOfPlainKeys) : kKindsOfPlainTokens;
+    return !kind.starts_with("idempoten") && !kind.starts_with("dedup") && next != "id" &&
+           next != "count" && !std::ranges::contains(plain_kinds, kind);
+  }
+  return word == "keys" || IsCredentialHeader(word);
 }
 
-bool IsCredentialParameter(std::string_view name) {
-  return IsCredentialHeader(name) || IsSameHeader(name, "sig") || IsSameHeader(name, "code");
+/// A short value under a name that may well be harmless, as in `code=DE`, is no secret.
+bool IsCredentialParameter(std::string_view name, std::string_view value) {
+  return StaysAtOrigin(name, /*is_strict=*/false) || IsSameHeader(name, "sig") ||
+         (value.size() >= kRedactedBytesMin &&
+          (IsCredentialHeader(name) || IsSameHeader(name, "code")));
 }
 
-bool LooksRandom(const std::string& text) {
-  const auto has = [&text](bool (*kind)(unsigned char)) { return std::ranges::any_of(text, kind); };
-  return text.size() >= 20 &&
-         (has(absl::ascii_isdigit) || (has(absl::ascii_isupper) && has(absl::ascii_islower)));
+/// Names such as sendOrderConfirmationEmail or sync-s3-bucket-to-archive have mostly small letters,
+/// few capitals, and few places where letters and digits meet.
+bool LooksRandom(std::string_view text) {
+  if (text.size() < 20) return false;
+  std::size_t small = 0;
+  int capitals = 0;
+  int digit_edges = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const char before = i == 0 ? '-' : text[i - 1];
+    small += absl::ascii_islower(text[i]) ? 1 : 0;
+    capitals += absl::ascii_isupper(text[i]) ? 1 : 0;
+    const bool is_edge = absl::ascii_isalnum(before) && absl::ascii_isalnum(text[i]) &&
+                         absl::ascii_isdigit(before) != absl::ascii_isdigit(text[i]);
+    digit_edges += is_edge ? 1 : 0;
+  }
+  if (std::ranges::none_of(text, absl::ascii_isdigit) && (capitals == 0 || small == 0))
+    return false;
+  return 2 * small < text.size() || 4 * capitals > std::ssize(text) || digit_edges > 2;
 }
 
 /// The longest beginning of one of the sorted `secrets` with which `text` begins. A receiver may
@@ -62,23 +86,30 @@ std::size_t LongestMatch(const std::vector<std::string_view>& secrets, std::stri
 }  // namespace
 
 bool IsCredentialHeader(std::string_view name) {
+  // src/console/web/secrets.js has the same words.
+  constexpr std::array kWords{"auth",   "cookie", "token",   "secret", "passw", "credential",
+                              "apikey", "jwt",    "session", "-key",   "_key"};
   const std::string lower = absl::AsciiStrToLower(std::string(name));
-  if (lower.starts_with("sluice-")) return false;
-  std::string_view previous;
-  for (const absl::string_view each : absl::StrSplit(lower, absl::ByAnyChar("-_"))) {
-    const std::string_view word(each.data(), each.size());
-    if (IsCredentialWord(word, std::exchange(previous, word))) return true;
-  }
-  return lower == "signature";
+  if (lower.starts_with("sluice-") || lower.ends_with("idempotency-key")) return false;
+  if (lower.ends_with("key") || lower == "signature") return true;
+  return std::ranges::any_of(
+      kWords, [&](const char* word) { return lower.find(word) != std::string::npos; });
 }
 
 bool StaysAtOrigin(std::string_view header_name, bool is_strict) {
-  return is_strict
-             ? IsSameHeader(header_name, "Authorization") || IsSameHeader(header_name, "Cookie")
-             : IsCredentialHeader(header_name);
+  if (is_strict)
+    return IsSameHeader(header_name, "Authorization") || IsSameHeader(header_name, "Cookie");
+  if (!IsCredentialHeader(header_name)) return false;
+  const std::vector<std::string> words = absl::StrSplit(
+      "-" + absl::AsciiStrToLower(std::string(header_name)) + "-", absl::ByAnyChar("-_"));
+  for (std::size_t i = 1; i + 1 < words.size(); ++i) {
+    if (MayNameSecret(words[i - 1], words[i], words[i + 1])) return true;
+  }
+  return false;
 }
 
-std::string HideCredentialsInUrl(std::string_view url, std::string* hidden) {
+std::string HideCredentialsInUrl(std::string_view url, std::string* hidden,
+                                 std::string* hidden_segments) {
   const auto hide = [hidden](std::string_view value) {
     if (hidden != nullptr) hidden->append(value).append(" ");
     return std::string(kHidden);
@@ -97,30 +128,50 @@ std::string HideCredentialsInUrl(std::string_view url, std::string* hidden) {
   }
   const std::size_t mark = url.find('?');
   std::vector<std::string> segments = absl::StrSplit(std::string(url.substr(0, mark)), '/');
-  std::ranges::replace_if(segments, LooksRandom, kHidden);
+  for (std::string& each : segments) {
+    if (!LooksRandom(each)) continue;
+    if (hidden_segments != nullptr) hidden_segments->append(each).append(" ");
+    each = kHidden;
+  }
   shown += absl::StrJoin(segments, "/");
   if (mark == std::string_view::npos) return shown;
   std::vector<std::string> parameters = absl::StrSplit(std::string(url.substr(mark + 1)), '&');
   for (std::string& each : parameters) {
     const std::size_t equals = each.find('=');
-    if (equals == std::string::npos || !IsCredentialParameter(each.substr(0, equals))) continue;
+    if (equals == std::string::npos ||
+        !IsCredentialParameter(each.substr(0, equals), each.substr(equals + 1)))
+      continue;
     each = each.substr(0, equals + 1) + hide(each.substr(equals + 1));
   }
   return shown + "?" + absl::StrJoin(parameters, "&");
 }
 
 Status CheckNotHidden(std::string_view value, std::string_view field) {
-  if (!value.contains(kHidden)) return {};
-  return InvalidArgument(
-      "{} has {} in place of a credential, because it was read without the permission to update "
-      "its "
-      "resource; read it again with that permission, or fill in the real value",
-      field, kHidden);
+  // The mask replaces a whole part, unlike in `filter[hidden]=true`. A client may have encoded it.
+  const std::string text =
+      "/" +
+      absl::StrReplaceAll(std::string(value),
+                          {{"%5B", "["}, {"%5b", "["}, {"%5D", "]"}, {"%5d", "]"}}) +
+      "/";
+  for (std::size_t at = text.find(kHidden); at != std::string::npos;
+       at = text.find(kHidden, at + 1)) {
+    if (!std::string_view("/=").contains(text[at - 1]) ||
+        !std::string_view("/?&@#").contains(text[at + kHidden.size()]))
+      continue;
+    return InvalidArgument(
+        "{} has {} in place of a credential, because it was read without the permission to update "
+        "its resource; read it again with that permission, or fill in the real value",
+        field, kHidden);
+  }
+  return {};
 }
 
-bool HasVariableReference(std::string_view value) {
+bool HasVariableReference(std::string_view value, bool is_credential) {
   const std::size_t begin = value.find("${");
-  return begin != std::string_view::npos && value.find('}', begin) != std::string_view::npos;
+  const std::size_t end = value.find('}', begin);
+  if (end == std::string_view::npos) return false;
+  return is_credential ||
+         std::ranges::none_of(value.substr(begin, end - begin), absl::ascii_islower);
 }
 
 void RedactCredential(std::string_view value, std::string* text) {

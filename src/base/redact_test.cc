@@ -16,16 +16,20 @@ TEST(Redact, KnowsCredentialsByTheirNames) {
   for (const char* name : {"Authorization", "cookie", "X-API-Key", "X-Gitlab-Token", "X-JWT",
                            "X-Session-Id", "Key", "X-AccessKey", "X-Passwd", "Signature"})
     EXPECT_TRUE(IsCredentialHeader(name)) << name;
-  for (const char* name : {"Content-Type", "Sluice-Key", "Idempotency-Key", "X-Partition-Key",
-                           "X-PartitionKey", "x_routing_key", "X-Event-Key",
-                           "x-goog-pubsub-ordering-key", "X-Page-Token", "X-Author", "X-Keywords"})
+  for (const char* name : {"Content-Type", "Sluice-Key", "Idempotency-Key"})
     EXPECT_FALSE(IsCredentialHeader(name)) << name;
 }
 
-TEST(Redact, AHarmlessWordExcusesOnlyTheKeyThatFollowsIt) {
-  for (const char* name : {"X-Event-Api-Key", "X-Partition-Key-Secret", "X-Cache-Authorization",
-                           "Ocp-Apim-Subscription-Key"})
-    EXPECT_TRUE(IsCredentialHeader(name)) << name;
+TEST(Redact, OnlyAHeaderThatIsClearlyNoSecretLeavesItsOrigin) {
+  for (const char* name :
+       {"Idempotency-Key", "X-Idempotence-Key", "X-Partition-Key", "X-PartitionKey",
+        "x_routing_key", "x-goog-pubsub-ordering-key", "X-Tenant-Key", "X-Key-Id", "X-Keyspace",
+        "X-Page-Token", "X-Max-Tokens", "X-Token-Count", "X-Authored-By", "X-Keywords"})
+    EXPECT_FALSE(StaysAtOrigin(name, /*is_strict=*/false)) << name;
+  for (const char* name : {"Authorization", "X-Auth", "Cookie", "X-Event-Api-Key", "apikey",
+                           "X-Partition-Key-Secret", "X-Cache-Authorization", "X-Order-Token",
+                           "Ocp-Apim-Subscription-Key", "X-AccessKey", "X-Session-Id", "Signature"})
+    EXPECT_TRUE(StaysAtOrigin(name, /*is_strict=*/false)) << name;
 }
 
 TEST(Redact, InStrictModeOnlyTwoHeadersStayAtTheirOrigin) {
@@ -40,7 +44,18 @@ TEST(Redact, HidesTheCredentialsOfAUrlAndRefusesTheResult) {
   EXPECT_EQ(shown, "https://[hidden]@a.test/hooks/[hidden]?page=2&api_key=[hidden]");
   EXPECT_FALSE(CheckNotHidden(shown, "url").ok());
   EXPECT_EQ(HideCredentialsInUrl("?to=http://a/&sig=s"), "?to=http://a/&sig=[hidden]");
-  EXPECT_EQ(HideCredentialsInUrl("https://a.test/orders?id=7"), "https://a.test/orders?id=7");
+  EXPECT_FALSE(CheckNotHidden("/x?token=%5Bhidden%5D&n=2", "url").ok());
+  for (const char* token : {"/3f2504e0-4f89-11d3-9a0c-0305e82c3301", "/QxTbLwZrKpVnHsJdMcFgYe"})
+    EXPECT_EQ(HideCredentialsInUrl(token), "/[hidden]");
+}
+
+TEST(Redact, LeavesAnOrdinaryUrlAlone) {
+  for (const char* url :
+       {"https://a.test/orders?id=7&code=DE&max_tokens=5", "/sendOrderConfirmationEmail",
+        "/sync-s3-bucket-to-warehouse", "/report_2027_01_09_final.csv", "/?filter[hidden]=true"}) {
+    EXPECT_EQ(HideCredentialsInUrl(url), url);
+    EXPECT_TRUE(CheckNotHidden(url, "url").ok()) << url;
+  }
 }
 
 }  // namespace

@@ -47,6 +47,9 @@ struct HttpRequestParts {
   /// idle for long, because they may be broken.
   bool is_last_attempt = false;
   bool has_token = false;
+  /// Whether the URL comes from the settings of a resource. A response that quotes the URL must
+  /// then not reveal its credentials.
+  bool is_url_a_setting = false;
   /// Whether a 2xx response is returned whole, so that API clients will see it. The request then
   /// goes only to a destination whose responses they may see.
   bool wants_result = false;

@@ -142,6 +142,7 @@ class HttpTransfer final : private HttpLink::User, private net::Timer {
   env::MonotonicTime begun_at_;
   env::MonotonicTime deadline_;
   int redirects_left_ = 0;
+  std::string first_url_;                              // only set after a redirect
   std::shared_ptr<const SecretHeaders> secret_table_;  // as it was when the request began
   std::vector<const SecretHeader*> secret_headers_;    // those of the first hop
   bool has_left_origin_ = false;

@@ -119,6 +119,7 @@ class PushSender::Request final : public TokenExchange {
     parts->method = core::HttpMethod::kPost;
     parts->deadline = push_.timeout;
     parts->may_redirect = false;
+    parts->is_url_a_setting = true;
     SLUICE_RETURN_IF_ERROR(parts->headers.Add("User-Agent", kPushUserAgent));
     if (push_.target.is_unwrapped) {
       parts->body = push_.message.view().data();

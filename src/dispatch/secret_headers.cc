@@ -65,13 +65,30 @@ Status CheckSecretHeaderValue(std::string_view value) {
   // That is what a shell writes for a variable that is not set.
   if (value.empty() || value == "Bearer" || value == "Basic")
     return InvalidArgument("the header has no value");
-  if (HasVariableReference(value))
+  const std::string_view last_word = value.substr(value.rfind(' ') + 1);  // npos + 1 is 0
+  const bool is_bare_variable =
+      last_word.starts_with('$') && std::ranges::all_of(last_word.substr(1), [](char c) {
+        return absl::ascii_isupper(c) || c == '_';
+      });
+  if (is_bare_variable || HasVariableReference(value, /*is_credential=*/true))
     return InvalidArgument("the value looks like ${{NAME}}, but Sluice expands no variables");
   if (value.size() > 1 && (value.front() == '"' || value.front() == '\'') &&
       value.back() == value.front())
     return InvalidArgument("write the value without quotes, which would be sent too");
-  return IsValidHeaderValue(value) ? Status()
-                                   : InvalidArgument("the value has a control character");
+  if (IsValidHeaderValue(value) && std::ranges::all_of(value, absl::ascii_isascii)) return {};
+  return InvalidArgument(
+      "the value has a character that is not printable ASCII, and may be invisible");
+}
+
+/// Returns whether the pattern can cover a resource that sends requests.
+bool MayCoverSender(const access::ResourcePattern& pattern) {
+  constexpr std::string_view kSenders[] = {"projects/*/locations/*/queues/*",
+                                           "projects/*/locations/*/jobs/*",
+                                           "projects/*/subscriptions/*"};
+  return std::ranges::any_of(kSenders, [&pattern](std::string_view each) {
+    return std::ranges::count(pattern.text(), '/') <= std::ranges::count(each, '/') &&
+           pattern.Overlaps(*access::ResourcePattern::Parse(each));
+  });
 }
 
 bool SetSameHeader(const SecretHeader& a, const SecretHeader& b) {
@@ -91,7 +108,7 @@ Status SecretHeaders::Add(std::string_view text) {
     return InvalidArgument("the file has more than {} header lines", kSecretHeadersMax);
   text = WithoutLineComment(text);
   StatusOr<access::ResourcePattern> resources = access::ResourcePattern::Parse(TakeLineWord(&text));
-  if (!resources.ok()) {
+  if (!resources.ok() || !MayCoverSender(*resources)) {
     return InvalidArgument(
         "the second word must be * or a pattern such as projects/*/locations/*/queues/enrich");
   }

@@ -73,6 +73,8 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     parts->deadline = target.deadline;
     parts->may_redirect = target.may_redirect;
     parts->is_last_attempt = start_.may_be_last || !start_.job.empty();
+    const core::UriOverride& uri = start_.targets.http().uri;
+    parts->is_url_a_setting = !start_.job.empty() || start_.has_key_url || uri.path || uri.query;
     parts->wants_result = start_.wants_result;
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));

@@ -396,12 +396,15 @@ struct Task {
   /// True if the task has failed, and was since redriven or created again under its name. Only
   /// tasks:history returns it, and not in a search.
   std::optional<bool> redriven;
+  /// True if `url` is the URL of the task's key, which replaces the task's own.
+  std::optional<bool> has_key_url;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
                          purged_tasks, webhook_id, request, match, sent_url, no_retry,
-                         own_webhook_id, warnings, redriven_from, redriven_as, redriven);
+                         own_webhook_id, warnings, redriven_from, redriven_as, redriven,
+                         has_key_url);
 };
 
 /// `tasks:list`

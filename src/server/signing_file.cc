@@ -31,6 +31,14 @@ Status SigningFile::Apply(const env::FileWatch::Content& content) {
       content.ok() ? dispatch::ParseSecretTable(*content) : content.status();
   if (!table.ok())
     return InvalidArgument("dispatch.signing_secrets {}: {}", path_, Message(table.status()));
+  // A shell empties a file before its command writes it, and requests would meanwhile fail with
+  // 401.
+  if (content->empty() && secrets_.headers() != nullptr) {
+    return InvalidArgument(
+        "dispatch.signing_secrets {}: the file is empty; to remove all its lines, leave a comment "
+        "in it",
+        path_);
+  }
   for (const dispatch::SecretHeader& line : table->headers.all()) {
     log_.Info(
         "header_line",

@@ -65,6 +65,24 @@ class HeaderLines(CommandTest):
         [request] = self.other.wait_for(1)
         self.assertEqual([request.header(each.partition(":")[0]) for each in headers], [None, None, None, "i", "p"])
 
+    def test_a_redirect_to_another_origin_gets_no_credentials_of_the_task(self):
+        self.serve("--config", self.write("c.yaml", "dispatch: {follow_redirects: true}"))
+        self.provider.answer = lambda _: (307, {"Location": self.other.url})
+        self.sluice("tasks", "create", "enrich", self.provider.url, "--header", "x-api-key: k", "--header", "Idempotency-Key: i")
+        [request] = self.other.wait_for(1)
+        self.assertEqual((request.header("x-api-key"), request.header("Idempotency-Key")), (None, "i"))
+
+    def test_a_file_that_is_being_rewritten_keeps_its_lines(self):
+        self.write("secrets", "")
+        wait_until(lambda: "signing_secrets_refused" in self.server.output(), SOON, self.server.output)
+        self.sluice("tasks", "create", "enrich", self.provider.url)
+        self.assertEqual(self.provider.wait_for(1)[0].header("X-Api-Key"), KEY)
+
+    def test_a_mistyped_line_is_refused(self):
+        for pattern, value in ("projects/*/queues/q", KEY), ("*", "Bearer $API_KEY"), ("*", f"{KEY}\u200b"):
+            secrets = self.write("mistyped", f"header {pattern} {NOWHERE} X-Api-Key: {value}")
+            self.assertIn("line 1", self.sluice("serve", "--check", "--in-memory", "--dispatch-signing-secrets", secrets, code=2).stderr)
+
 
 class Declarations(CommandTest):
     def check(self, value, code):
@@ -86,7 +104,7 @@ class HiddenCredentials(CommandTest):
         self.tokens = {role: create_token(self.binary, role, self.folder / "tokens") for role in ("admin", "reader")}
         bindings = [{"role": role, "members": f"serviceAccount:{role}"} for role in self.tokens]
         config = self.write("c.yaml", json.dumps({"access": {"tokens": str(self.folder / "tokens"), "bindings": bindings}}))
-        self.serve("--config", config, "--topics", "orders", "--hold-deliveries", *flags)
+        self.serve("--config", config, "--topics", "orders", *flags)
         url = f"{NOWHERE}/hook?token={KEY}"
         self.ask("admin", "POST", f"/v2/{QUEUES}", {"name": QUEUE, "httpTarget": {**overrides(KEY), "uriOverride": {"queryOverride": {"queryParams": f"token={KEY}"}}}})
         job = {"name": JOB, "schedule": "0 0 1 1 *", "httpTarget": {"uri": url, "headers": {"Authorization": f"Bearer {KEY}"}}}
@@ -112,6 +130,23 @@ class HiddenCredentials(CommandTest):
             get = channel.unary_unary("/google.cloud.tasks.v2.CloudTasks/GetQueue", tasks_v2.GetQueueRequest.serialize, tasks_v2.Queue.deserialize)
             queue = get(tasks_v2.GetQueueRequest(name=QUEUE), metadata=[("authorization", f"Bearer {self.tokens['reader']}")])
         self.assertEqual([each.header.value for each in queue.http_target.header_overrides], ["[hidden]", "billing"])
+
+    def test_a_reader_sees_the_url_of_a_task_but_not_the_credential_in_the_url_of_its_key(self):
+        self.start()
+        queue, own = f"{QUEUES}/hooks", "/orders/3f2504e0-4f89-11d3-9a0c-0305e82c3301"
+        receiver = self.enterContext(Target(lambda request: 200 if request.body else (404, {}, f"Cannot POST {request.path}".encode())))
+        self.ask("admin", "POST", f"/v2/{QUEUES}", {"name": queue, "retryConfig": {"minBackoff": "3600s"}})
+        self.ask("admin", "POST", "/admin/v1/keys:update", {"queue": queue, "key": "acme", "url": f"{receiver.url}/?token={KEY}"})
+        for name, key, body in ("done", "acme", "eA=="), ("failed", "acme", ""), ("plain", "other", ""):
+            request = {"url": receiver.url + own, "headers": {"Sluice-Key": key}, "body": body}
+            self.ask("admin", "POST", f"/v2/{queue}/tasks", {"task": {"name": f"{queue}/tasks/{name}", "httpRequest": request}})
+        self.ask("admin", "POST", "/admin/v1/wait", {"names": [queue], "ignore_scheduled": True})
+        self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", self.tokens["reader"]))
+        for words in ("explain", f"{queue}/tasks/done"), ("explain", f"{queue}/tasks/failed"), ("tasks", "list", queue, "--completed"):
+            shown = self.sluice(*words, "--json").stdout
+            self.assertTrue("token=[hidden]" in shown and KEY not in shown, shown)
+        self.assertEqual(self.rows("tasks", "list", queue, "--completed", "--search", KEY), [])
+        self.assertNotIn("[hidden]", self.sluice("explain", f"{queue}/tasks/plain", "--json").stdout)
 
     def test_a_hidden_value_is_never_stored(self):
         self.start()

@@ -142,6 +142,7 @@ responses::Task CompletedTaskResponse(const QueueName& queue, const core::Comple
   result.state = "COMPLETED";
   result.method = core::MethodName(task.method);
   result.url = task.url;
+  if (task.has_key_url) result.has_key_url = true;
   result.sent_url = task.sent_url.empty() ? task.url : task.sent_url;
   result.create_time = TimeText(task.create_time);
   result.end_time = TimeText(task.end_time);

@@ -69,7 +69,8 @@ std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
   const core::HttpTarget& overrides = update.queue_targets.http();
   if (!request.patch.url.value_or("").empty()) {
     notes.emplace_back(
-        "the URL applies to tasks with this Sluice-Key; their own Authorization and Cookie headers "
+        "the URL applies to tasks with this Sluice-Key; their credentials, such as Authorization "
+        "or X-Api-Key, "
         "are not sent to another origin");
     notes.emplace_back(
         "the URL stays in force, even for new tasks with another URL, until you change it or "

@@ -9,6 +9,7 @@
 
 #include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
+#include "base/redact.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "core/tasks/flows/task_key.h"
@@ -33,7 +34,9 @@ responses::TaskPage CompletedPage(const TaskListRequest& request,
   result.now = TimeText(now);
   std::size_t position = 0;  // among those that match
   for (const core::CompletedTask& task : tasks) {
-    if (!request.filter.Matches(task.task_id) && !request.filter.Matches(task.url)) continue;
+    // A search must not let a reader guess what is hidden.
+    const std::string url = task.has_key_url ? HideCredentialsInUrl(task.url) : task.url;
+    if (!request.filter.Matches(task.task_id) && !request.filter.Matches(url)) continue;
     if (!request.key.empty() && task.key != request.key) continue;
     if (result.tasks.size() == request.page_size) {
       result.next_page_token = std::to_string(position);

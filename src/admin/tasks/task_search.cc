@@ -112,6 +112,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     if (completed_ && task.url.empty()) {
       task.method = core::MethodName(completed_->method);
       task.url = completed_->url;
+      if (completed_->has_key_url) task.has_key_url = true;
       task.sent_url = CompletedTaskResponse(name_.queue, *completed_).sent_url;
     }
     if (redriven_as_) {

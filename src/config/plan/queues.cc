@@ -220,7 +220,7 @@ Status CheckCredentialsStay(const core::HttpTarget& fresh, const core::HttpTarge
 
 Status CheckNoVariables(const std::vector<core::Header>& headers) {
   for (const core::Header& header : headers) {
-    if (!HasVariableReference(header.value)) continue;
+    if (!HasVariableReference(header.value, IsCredentialHeader(header.name))) continue;
     return InvalidArgument(
         "the header {} looks like ${{NAME}}, but Sluice expands no variables and would send that "
         "text; for an API key, add a header line to the file dispatch.signing_secrets",
@@ -251,6 +251,13 @@ StatusOr<EntrySettings> SettingsOfEntry(const QueueDeclaration& entry,
                                         const core::TaskLimits& limits) {
   SLUICE_ASSIGN_OR_RETURN(const core::Queue fresh, FreshQueue(entry, limits));
   SLUICE_RETURN_IF_ERROR(CheckNoVariables(fresh.config.targets.http().headers));
+  const core::UriOverride& uri = fresh.config.targets.http().uri;
+  if (HasVariableReference(uri.path.value_or("") + uri.query.value_or(""),
+                           /*is_credential=*/false)) {
+    return InvalidArgument(
+        "uri_override looks like ${{NAME}}, but Sluice expands no variables and would send that "
+        "text");
+  }
   EntrySettings settings{.fresh = SettingsOfResource(fresh)};
   SettingNames& named = settings.named;
   ForEachSetting(entry.settings, fresh.config,

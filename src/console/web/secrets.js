@@ -7,15 +7,14 @@ import {button} from './widgets.js';
 
 const MASK = '********';
 /** src/base/redact.cc has the same words. */
-const CREDENTIAL = /cookie|secret|passw|credential|apikey|jwt|session|auth|token|key|^signature$/i;
-const HARMLESS =
-  /^sluice-.*|(?<![^-_])((idempoten(cy|t)|dedup(e|lication)?|partition|routing|shard(ing)?|order(ing)?|sort|group|cache|event|message|correlation|trace|object|record|entity|public|page|continuation)[-_]?(key|token)|author(s|ity)?(?![^-_])|keyword)/gi;
+const CREDENTIAL = /auth|cookie|token|secret|passw|credential|apikey|jwt|session|[-_]key|key$|^signature$/i;
+const HARMLESS = /^sluice-|^x-goog-pubsub-ordering-key$|idempotency-key$/i;
 
 let areShown = false;
 addEventListener('hashchange', () => (areShown = false));
 
 /** @param {string} name of a header or a query parameter */
-export const isCredential = (name) => CREDENTIAL.test(name.replace(HARMLESS, '')) || /^(sig|code)$/i.test(name);
+export const isCredential = (name) => (CREDENTIAL.test(name) && !HARMLESS.test(name)) || /^(sig|code)$/i.test(name);
 /** @param {string} text */
 const looksRandom = (text) => text.length >= 20 && (/\d/.test(text) || (/[A-Z]/.test(text) && /[a-z]/.test(text)));
 

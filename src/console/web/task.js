@@ -10,7 +10,7 @@ import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, cache, parameter} from './live.js';
 import {may, mayExplain} from './permissions.js';
 import {deleteTask, replayTask, runTask} from './queue_actions.js';
-import {secretsButton, shownUrl} from './secrets.js';
+import {isCredential, secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
 import {LOOKUP_MS, lookUpTask} from './task_search.js';
 import {count, counted, dateAndAge, idOf, later, latency, originalId, parentOf, sentence, titleOf} from './text.js';
@@ -214,7 +214,7 @@ class Task {
     if (request.headers) {
       // The copied command must not take credentials to a host that the server keeps them from.
       const isMoved = request.url && originOf(request.url) !== originOf(task.url);
-      const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !(isMoved && /^(authorization|cookie)$/i.test(name))));
+      const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !(isMoved && isCredential(name))));
       // An App Engine task, whose URL is relative, keeps its own User-Agent.
       const hasQueueAgent = Boolean(this.userAgent) && URL.canParse(task.url);
       if (hasQueueAgent) headers['User-Agent'] = this.userAgent;
@@ -222,7 +222,7 @@ class Task {
         ? [`This is the request as it was created${hasQueueAgent ? ", with the queue's current User-Agent" : ''}. Settings of its key or queue may have changed what was sent.`]
         : [
             `Each attempt also has the X-CloudTasks headers${request.has_token ? ' and an Authorization header with a new token' : ''}.`,
-            isMoved && "The key's URL replaces the task's own. The task's Authorization and Cookie headers are not sent to that address.",
+            isMoved && "The key's URL replaces the task's own. The task's credentials, such as Authorization, are not sent to that address.",
             request.isOverridden && "The queue changes parts of this request before it is sent. See httpTarget in the queue's settings.",
           ];
       // Only signing adds a webhook-id.

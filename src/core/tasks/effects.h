@@ -47,6 +47,7 @@ struct StartAttempt {
   bool is_manual_run = false;
   std::string user_agent = {};  // if empty, the service's default User-Agent is sent
   bool may_be_last = false;     // whether this attempt reaches the task's max_attempts
+  bool has_key_url = false;     // whether the task's URL is that of its key
   bool wants_result = false;    // whether a 2xx must come with AttemptOutcome::result
 };
 

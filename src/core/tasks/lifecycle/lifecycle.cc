@@ -74,6 +74,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   std::shared_ptr<const TaskBody> sent =
       WithKeySettings(task.body, flow.settings(), queue.queue.config.targets,
                       state.limits.compatibility.is_strict());
+  const bool has_key_url = sent != task.body && sent->request.url != task.body->request.url;
   const bool wants_result = queue.results.topic != nullptr;
   const std::size_t bytes = BytesOf(task.body->request) * (sent == task.body ? 1 : 2) +
                             (wants_result ? kResultBytesMax : 0);
@@ -139,6 +140,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
           wants_result || (queue.queue.has_options && !state.limits.compatibility.is_strict()),
       .user_agent = queue.options.user_agent,
       .may_be_last = attempts_max >= 0 && in_flight.task.progress.dispatch_count >= attempts_max,
+      .has_key_url = has_key_url,
       .wants_result = wants_result});
   Task started = in_flight.task;
   UpdateFlow(state, queue, flow);

@@ -29,6 +29,7 @@ void QueueActivity::Succeeded(const Task& task, std::string_view key, std::strin
   completed.method = body.request.method;
   completed.url = url.substr(0, kCompletedUrlBytesMax);
   completed.sent_url = sent_url == url ? "" : sent_url.substr(0, kCompletedUrlBytesMax);
+  completed.has_key_url = url != body.request.url;
   completed.key = key;
   completed.create_time = body.create_time;
   completed.end_time = now;

@@ -40,6 +40,7 @@ struct CompletedTask {
   /// The URL of the last attempt if it differs from `url`, for example because the queue overrides
   /// the host.
   std::string sent_url = {};
+  bool has_key_url = false;  // whether `url` is that of the task's key
 };
 
 struct QueueFailure {
