@@ -6,8 +6,6 @@ The simulator checks the same rules through crashes, failovers and a full disk.
 
 import base64
 import json
-import pathlib
-import subprocess
 import threading
 
 from calls import create_token, send_request
@@ -138,6 +136,34 @@ class Results(ResultTest):
         self.assertIn(f"{TOPIC} has no subscription", letter["text"])
         self.assertEqual((letter["attempts"][0]["response"]["text"], provider.count()), ("row", 1))
 
+    def test_a_task_does_not_expire_while_its_answer_is_on_the_way(self):
+        self.start("--virtual-time")
+        provider, released = self.hold()
+        self.create(provider.url, "row")
+        provider.wait_for(1)
+        self.call("POST", "/admin/v1/time:advance", {"by": "40d"})
+        self.assertEqual(self.explain()["tasks"], 1)
+        released.set()
+        self.assertEqual(list(self.results()), ["row"])
+
+    def test_a_2xx_without_a_result_is_final_although_the_url_of_its_key_has_changed(self):
+        self.start()
+        provider, released = self.hold()
+        provider.answer = lambda _: released.wait() and (200, {}, b"x" * 2 * MIB)
+        self.create(provider.url, "row", "--header", "Sluice-Key: acme")
+        provider.wait_for(1)
+        self.sluice("keys", "update", "enrich", "acme", "--url", f"{provider.url}/new")
+        released.set()
+        self.assertEqual((self.results(), list(self.dead_letters()), provider.count()), ({}, ["row"], 1))
+
+    def test_a_retention_keeps_results_unless_the_topic_has_a_schema(self):
+        self.serve()
+        self.call("PUT", f"/v1/{TOPIC}", {"messageRetentionDuration": "600s"})
+        self.assertEqual(self.sluice("queues", "create", "enrich", "--results", "answers").stderr, "")
+        schema = self.call("POST", "/v1/projects/local/schemas?schemaId=text", {"type": "AVRO", "definition": '{"type": "record", "name": "R", "fields": []}'})
+        self.call("PATCH", f"/v1/{TOPIC}", {"topic": {"schemaSettings": {"schema": schema["name"], "encoding": "JSON"}}, "updateMask": "schemaSettings"})
+        self.assertIn("has a schema", self.explain()["warnings"][0]["text"])
+
     def test_a_long_reference_is_refused_unless_the_task_is_older_than_the_option(self):
         self.serve("--topics", "answers:store")
         self.paused_queue("enrich")
@@ -209,18 +235,14 @@ class Access(CommandTest):
 
 
 class Batches(CommandTest):
-    def test_a_wait_outlasts_a_restart_of_the_server(self):
+    def test_a_wait_outlasts_restarts_of_the_server_until_its_timeout(self):
         self.serve()
         self.paused_queue("enrich")
         self.sluice("tasks", "create", "enrich", NOWHERE)
         waiting = self.spawn("wait", "queues/enrich", "--timeout", "12h")
-        wait_until(lambda: any(each.readlink().name.startswith("socket") for each in pathlib.Path(f"/proc/{waiting.pid}/fd").iterdir()),
-                   SOON, lambda: self.read("out"))
-        self.assertIn("not idle after 1s", self.sluice("wait", "--timeout", "1s", code=1).stderr)
         self.server.stop()
-        self.assertIn("no response", self.sluice("wait", "--timeout", "12h", code=1).stderr)  # It has never seen a server.
-        with self.assertRaises(subprocess.TimeoutExpired):
-            waiting.wait(2)
+        self.wait_for("trying again until the timeout: no response")
+        self.assertIn("no response", self.sluice("wait", "--timeout", "1s", code=1).stderr)
         self.server.start(self.server.port)
         self.sluice("queues", "purge", "enrich")
         self.assertEqual(waiting.wait(SOON), 0, self.read("out"))

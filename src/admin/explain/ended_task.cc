@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/ended_task.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -23,7 +24,9 @@ constexpr std::string_view kEndedByNoRetry = "the queue's option --no-retry ende
 
 /// A 2xx that gives no result is final too, and no-retry cannot list such a status.
 bool IsEndedByNoRetry(bool has_final_status, const std::vector<core::PastAttempt>& failures) {
-  return has_final_status && (failures.empty() || failures.back().http_status / 100 != 2);
+  return has_final_status && std::ranges::none_of(failures, [](const core::PastAttempt& each) {
+           return each.http_status / 100 == 2;
+         });
 }
 
 /// Says why a task ended without a success.

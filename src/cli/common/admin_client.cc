@@ -32,7 +32,6 @@ constexpr Duration kAdminTimeout = absl::Seconds(30);
 /// reused.
 constexpr Duration kAdminReuseWithin = absl::Seconds(1);
 constexpr std::size_t kAdminResponseBytesMax = std::size_t{16} << 20;
-constexpr char kNoResponsePayload[] = "sluice/no-response";
 constexpr char kTooLargeForProxyPayload[] = "sluice/too-large-for-proxy";
 
 /// Whether the URL has a loopback address. Uses the URL parser of libcurl, which will connect to
@@ -139,17 +138,11 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   fetch.certificate_key_file = identity.certificate_key_file;
   StatusOr<RawResponse> response = server::Fetch(fetch);
   if (response.ok()) return response;
-  Status status = Unavailable(
+  return Unavailable(
       "no response from a server at {}: {}{}", request.server, Message(response.status()),
       absl::IsUnavailable(response.status())
           ? "; check --server or SLUICE_SERVER (if no server is running, `sluice serve` starts one)"
           : "");
-  status.SetPayload(kNoResponsePayload, absl::Cord());
-  return status;
-}
-
-bool HasNoResponse(const Status& status) {
-  return status.GetPayload(kNoResponsePayload).has_value();
 }
 
 Status NotSluice(std::string_view server, std::string_view reason) {

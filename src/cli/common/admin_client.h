@@ -71,7 +71,5 @@ void PrintEmptyListHint(const std::string& server, std::string_view parent,
 /// The response with any status and content.
 using RawResponse = server::FetchResponse;
 StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request);
-/// Whether a call has failed because nothing has responded at the address.
-[[nodiscard]] bool HasNoResponse(const Status& status);
 
 }  // namespace sluice::cli

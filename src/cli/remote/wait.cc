@@ -44,8 +44,7 @@ std::string CommonProject(const std::vector<std::string>& names) {
   return is_common ? project : std::string();
 }
 
-/// Outlasts restarts of the server, and its limit on the time of one call. The first call does not
-/// wait, and shows whether there is a server at all, because a wrong address should fail at once.
+/// Outlasts restarts of the server, and its limit on the time of one call.
 StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, requests::WaitUntilIdle body,
                                           Duration timeout) {
   constexpr Duration kRetryDelay = absl::Milliseconds(500);
@@ -54,17 +53,20 @@ StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, requests::W
     return std::max(absl::ZeroDuration(), absl::FromChrono(end - std::chrono::steady_clock::now()));
   };
   AdminRequest request{server, std::string(admin::kWaitPath), std::nullopt};
-  for (bool is_first = true;; is_first = false) {
-    request.server_wait =
-        is_first ? absl::ZeroDuration() : std::min(time_left(), admin::kIdleTimeoutMax);
+  std::string reported;
+  while (true) {
+    request.server_wait = std::min(time_left(), admin::kIdleTimeoutMax);
     body.timeout = DurationText(absl::Ceil(request.server_wait, absl::Milliseconds(1)));
     request.json_body = BodyOf(body);
     auto report = CallAdmin<responses::IdleReport>(request);
-    const bool is_away =
-        absl::IsUnavailable(report.status()) && !(is_first && HasNoResponse(report.status()));
+    const bool is_away = absl::IsUnavailable(report.status());
     const bool is_busy = report.ok() && !report->idle;
-    if ((!is_away && !is_busy) || time_left() == absl::ZeroDuration()) return report;
-    if (!is_first) env::SleepFor(std::min(kRetryDelay, time_left()));
+    if ((!is_away && !is_busy) || time_left() <= kRetryDelay) return report;
+    // The address may just be wrong, so the user must not learn of this only at the timeout.
+    const std::string reason(Message(report.status()));
+    if (std::exchange(reported, reason) != reason && is_away)
+      PrintError("trying again until the timeout: {}", reason);
+    env::SleepFor(kRetryDelay);
   }
 }
 

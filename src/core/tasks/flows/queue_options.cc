@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/duration_text.h"
 #include "base/http_headers.h"
@@ -73,12 +74,18 @@ Status ForEachSetting(std::string_view header, std::string_view text,
   return {};
 }
 
+/// Queues store this text, so unlike ParseRate, it accepts exactly what every release accepts.
 StatusOr<double> ParseKeyRate(const HeaderSetting& setting) {
   const std::string_view text = setting.value();
-  const StatusOr<double> parsed = ParseRate(text, -kAnyRate, kAnyRate);
-  if (!parsed.ok() || RateForHeader(text) != text)
+  const double seconds = text.ends_with("/s")   ? 1
+                         : text.ends_with("/m") ? 60
+                         : text.ends_with("/h") ? 3600
+                                                : 0;
+  double count = 0;
+  if (seconds == 0 || !absl::SimpleAtod(std::string(text.substr(0, text.size() - 2)), &count)) {
     return setting.Invalid("write a rate as 5/s, 100/m or 20/h");
-  const double rate = *parsed;
+  }
+  const double rate = count / seconds;
   if (rate >= kKeyRateMin && rate <= kKeyLimitMax) return rate;
   return setting.Invalid(fmt::format("the rate must be from 1/h to {}/s", kKeyLimitMax));
 }

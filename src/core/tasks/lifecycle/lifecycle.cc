@@ -116,6 +116,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   InFlightTask& in_flight = it->second;
   in_flight.task = Task{task.body, std::move(progress)};
   ++in_flight.open_attempts;
+  in_flight.awaits_result |= wants_result;
   in_flight.latest =
       state.attempts.Open(OpenAttempt{.queue = queue.incarnation(),
                                       .sequence = task.body->sequence,
