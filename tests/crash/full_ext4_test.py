@@ -140,7 +140,7 @@ def test_a_purge_frees_the_space_that_lets_stopped_queues_continue(rig):
         os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(rig.disk).free - (39 << 20))
     rig.server.start()
     rig.sluice("queues", "resume", "healthy")
-    rig.wait_for("healthy", has("waits", "DISK_SLOWDOWN"), free_mib=0)
+    rig.wait_for("healthy", has("waits", "DISK_SLOWDOWN"), free_mib=32)
 
     rig.ballast.rename(rig.disk / "kept")
     rig.sluice("queues", "purge", "purged")
