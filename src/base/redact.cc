@@ -42,7 +42,8 @@ bool MayNameSecret(std::string_view previous, std::string_view word, std::string
     return !kind.starts_with("idempoten") && !kind.starts_with("dedup") && next != "id" &&
            next != "count" && !std::ranges::contains(plain_kinds, kind);
   }
-  return word == "keys" || IsCredentialHeader(word);
+  if (word.starts_with("key")) return !word.starts_with("keyword") && !word.starts_with("keyspace");
+  return IsCredentialHeader(word);
 }
 
 /// A short value under a name that may well be harmless, as in `code=DE`, is no secret.
@@ -67,8 +68,11 @@ bool LooksRandom(std::string_view text) {
                          absl::ascii_isdigit(before) != absl::ascii_isdigit(text[i]);
     digit_edges += is_edge ? 1 : 0;
   }
-  if (std::ranges::none_of(text, absl::ascii_isdigit) && (capitals == 0 || small == 0))
-    return false;
+  if (std::ranges::none_of(text, absl::ascii_isdigit)) {
+    if (capitals == 0 || small == 0) return false;
+  } else if (std::ranges::all_of(text, absl::ascii_isalnum)) {
+    return true;
+  }
   return 2 * small < text.size() || 4 * capitals > std::ssize(text) || digit_edges > 2;
 }
 
@@ -102,6 +106,7 @@ bool StaysAtOrigin(std::string_view header_name, bool is_strict) {
   if (!IsCredentialHeader(header_name)) return false;
   const std::vector<std::string> words = absl::StrSplit(
       "-" + absl::AsciiStrToLower(std::string(header_name)) + "-", absl::ByAnyChar("-_"));
+  if (std::ranges::contains(words, "api")) return true;
   for (std::size_t i = 1; i + 1 < words.size(); ++i) {
     if (MayNameSecret(words[i - 1], words[i], words[i + 1])) return true;
   }

@@ -307,7 +307,7 @@ class FullDisk(PubsubTest):
         self.wait_ready(True)
         wait_until(lambda: os.path.getsize(f"{self.disk}/RESERVE") == 64 << 20, SOON, self.server.output)
 
-    def test_near_the_end_of_the_reserve_only_a_subscription_that_succeeds_goes_on(self):
+    def test_near_the_end_of_the_reserve_jobs_stop_and_a_failing_subscription_pauses(self):
         self.new_pair()
         failing = self.subscription + "-failing"
         self.new_subscription(failing)
@@ -322,13 +322,13 @@ class FullDisk(PubsubTest):
         type(self).start()
         self.assertGreater(shutil.disk_usage(self.disk).free, 20 << 20, "a reserve that does not fit leaves room for other programs")
         self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
-        self.subscriber.modify_ack_deadline(subscription=failing, ack_ids=ids(self.pull_until(150, failing)), ack_deadline_seconds=0)
         self.ack(self.pull_until(150))
+        self.subscriber.modify_ack_deadline(subscription=failing, ack_ids=ids(self.pull_until(150, failing)), ack_deadline_seconds=0)
         self.assertEqual(self.explain(failing)["waits"][0]["reason"], "DISK_SLOWDOWN")
+        self.pull_until(150, failing)  # after its pause
         wait_until(lambda: "disk" in self.explain(job["name"])["summary"], ENDS_SOON, lambda: str(self.explain(job["name"])))
-        self.assertEqual((self.pull(subscription=failing), receiver.count()), ([], 0))
+        self.assertEqual(receiver.count(), 0)
         self.ballast.unlink()
-        self.pull_until(150, failing)
         receiver.wait_for(1)
         self.assertEqual(http_call(self.server, "DELETE", f"/v1/{job['name']}")[0], 200)
 

@@ -30,7 +30,7 @@ inline constexpr std::string_view kThrottleAdvice =
     "to turn throttling off, set dispatch.throttle to false (--dispatch-throttle=false)";
 
 inline constexpr std::string_view kStoppedForDisk =
-    "all deliveries have stopped, because the server's disk has no space left to record them; add "
+    "nothing is sent, because the server's disk has hardly any space left to record it; add "
     "disk space, or delete a large queue or subscription";
 inline constexpr std::string_view kDeliveriesAreHeld =
     "deliveries are held; restart the server without --hold-deliveries or, if the cluster is "

@@ -16,7 +16,7 @@ namespace sluice::core {
 /// Which subscriptions a full disk stops. Acknowledgements free space, and failures only take it.
 enum class DiskStop : std::uint8_t {
   kNone,
-  kFailing,  // those that have had kFailuresOnFullDiskMax more failures than successes since then
+  kFailing,  // a subscription pauses after kFailuresOnFullDiskMax more failures than successes
   kAll,
 };
 inline constexpr std::int64_t kFailuresOnFullDiskMax = 100;
