@@ -58,6 +58,7 @@ queues:
     dispatch_deadline: 30s
     history: full
     events: hook-events
+    results: answers
     no_retry: [410, 422]
     jitter: true
     user_agent: Shop/1.0
@@ -170,7 +171,7 @@ TEST(Config, ASettingWithTwoNamesIsRefused) {
             "sluice.yaml:3:30");
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 0/s\n  state: RUNNING\n", kName)),
               HasSubstr("0 pauses the queue, but \"state\" is RUNNING"));
-  EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5\n", kName)), HasSubstr("not a rate such as 5/s"));
+  EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5/week\n", kName)), HasSubstr("not a rate such as 5/s"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  mode: pull\n", kName)), HasSubstr("push queues"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  target: a b\n", kName)),
               HasSubstr("queues[0].app_engine_routing_override"));
@@ -247,7 +248,7 @@ TEST(Config, AnInvalidValueIsReportedWithPositionKeyValueAndWhatIsAllowed) {
                      "    rate_limits:\n"
                      "      max_dispatches_per_second: 0\n"),
             "sluice.yaml:4:34: queues[0].rate_limits.max_dispatches_per_second: 0 is outside "
-            "1e-09 to 1000000000");
+            "1e-09 to 1000000000 per second");
 }
 
 TEST(Config, UnknownKeysAreRefusedWithASuggestion) {

@@ -233,7 +233,7 @@ TEST_F(MemberTest, AFormatThatIsStillWrittenStaysUntilItIsRaised) {
   founder.member.Leave("node1");
   Run(5000);
   WriteAndConfirm(upgraded, "frame");
-  EXPECT_EQ(old.data.position.config.format, kFormatNewest);
+  EXPECT_EQ(old.data.position.config.format, kFormatOldestWritten);
   ASSERT_TRUE(upgraded.member.RaiseFormat(kNext).ok());
   Write(upgraded, "of the next format");
   EXPECT_THAT(old.failure, HasSubstr(fmt::format("writes format {}", kNext)));
