@@ -26,9 +26,10 @@ TEST(Redact, OnlyAHeaderThatIsClearlyNoSecretLeavesItsOrigin) {
         "x_routing_key", "x-goog-pubsub-ordering-key", "X-Tenant-Key", "X-Key-Id", "X-Keyspace",
         "X-Page-Token", "X-Max-Tokens", "X-Token-Count", "X-Authored-By", "X-Keywords"})
     EXPECT_FALSE(StaysAtOrigin(name, /*is_strict=*/false)) << name;
-  for (const char* name : {"Authorization", "X-Auth", "Cookie", "X-Event-Api-Key", "apikey",
-                           "X-Partition-Key-Secret", "X-Cache-Authorization", "X-Order-Token",
-                           "Ocp-Apim-Subscription-Key", "X-AccessKey", "X-Session-Id", "Signature", "X-Key2", "X-Api-Primary-Key"})
+  for (const char* name :
+       {"Authorization", "X-Auth", "Cookie", "X-Event-Api-Key", "apikey", "X-Partition-Key-Secret",
+        "X-Cache-Authorization", "X-Order-Token", "Ocp-Apim-Subscription-Key", "X-AccessKey",
+        "X-Session-Id", "Signature", "X-Key2", "X-Api-Primary-Key"})
     EXPECT_TRUE(StaysAtOrigin(name, /*is_strict=*/false)) << name;
 }
 
@@ -45,7 +46,8 @@ TEST(Redact, HidesTheCredentialsOfAUrlAndRefusesTheResult) {
   EXPECT_FALSE(CheckNotHidden(shown, "url").ok());
   EXPECT_EQ(HideCredentialsInUrl("?to=http://a/&sig=s"), "?to=http://a/&sig=[hidden]");
   EXPECT_FALSE(CheckNotHidden("/x?token=%5Bhidden%5D&n=2", "url").ok());
-  for (const char* token : {"/3f2504e0-4f89-11d3-9a0c-0305e82c3301", "/QxTbLwZrKpVnHsJdMcFgYe", "/ciqjppl3irrdrdwxlzeoqhjwih"})
+  for (const char* token : {"/3f2504e0-4f89-11d3-9a0c-0305e82c3301", "/QxTbLwZrKpVnHsJdMcFgYe",
+                            "/ciqjppl3irrdrdwxlzeoqhjwih"})
     EXPECT_EQ(HideCredentialsInUrl(token), "/[hidden]");
 }
 

@@ -171,7 +171,8 @@ TEST(Config, ASettingWithTwoNamesIsRefused) {
             "sluice.yaml:3:30");
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 0/s\n  state: RUNNING\n", kName)),
               HasSubstr("0 pauses the queue, but \"state\" is RUNNING"));
-  EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5/week\n", kName)), HasSubstr("not a rate such as 5/s"));
+  EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5/week\n", kName)),
+              HasSubstr("not a rate such as 5/s"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  mode: pull\n", kName)), HasSubstr("push queues"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  target: a b\n", kName)),
               HasSubstr("queues[0].app_engine_routing_override"));
