@@ -20,7 +20,7 @@ MESSAGE_BYTES = 1028
 
 def allocated(folder: pathlib.Path) -> int:
     """du fails if a file vanishes meanwhile, but still prints the total."""
-    return int(subprocess.run(["du", "-sB1", folder], capture_output=True, check=False).stdout.split()[0])
+    return int(subprocess.run(["du", "-sB1", "--exclude=RESERVE", folder], capture_output=True, check=False).stdout.split()[0])
 
 
 def measure(b: Any, count: int, skip_one_in: int) -> dict[str, float]:

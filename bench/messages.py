@@ -68,7 +68,7 @@ def show(name, r):
 
 
 def tree_bytes(folder):
-    return sum(each.stat().st_size for each in folder.rglob("*") if each.is_file())
+    return sum(each.stat().st_size for each in folder.rglob("*") if each.is_file() and each.name != "RESERVE")
 
 
 def clear(server):

@@ -26,7 +26,7 @@ SEGMENT_BYTES = 64 << 20
 def size_of(folder):
     total = 0
     for parent, _, names in os.walk(folder):
-        for name in names:
+        for name in set(names) - {"RESERVE"}:
             try:
                 total += os.stat(os.path.join(parent, name)).st_size
             except FileNotFoundError:

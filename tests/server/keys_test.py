@@ -182,7 +182,7 @@ class Keys(KeysCase):
         self.sluice("keys", "update", "hooks", "acme", "--rate", "30/m", "--burst", "2")
         for name, value in (("url", "new.test/hook"), ("url", "ftp://new.test/"), ("url", "http://a b/"), ("url", "http://new.test:99999/"),
                             ("url", "http://new.test/hook "), ("url", "http://new.test/hook\u00a0"),
-                            ("url", "https://denied.test/"), ("sign", "hooks/a b c"), ("sign", "unknown/a"), ("rate", "5"),
+                            ("url", "https://denied.test/"), ("sign", "hooks/a b c"), ("sign", "unknown/a"), ("rate", "5/week"),
                             ("rate", "5/s burst=9"), ("burst", "0"), ("concurrency", "1.5"), ("clear", "urls")):
             status, response = http_call(self.server, "POST", "/admin/v1/keys:update",
                                          {"queue": HOOKS, "key": "acme", "concurrency": 3, name: [value] if name == "clear" else value})

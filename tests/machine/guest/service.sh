@@ -152,7 +152,7 @@ check_service_returns_after_a_full_disk() {
   start_service
   python3 /share/client.py write full 2>&- | head -20 | sed s/confirmed/found/ >confirmed
   fallocate -l 2G $DISK/filler 2>&- || true # another program takes all the space
-  sleep 45 # the server exits by itself when it next writes to its store
+  sleep 45 # until the server next writes to its store
   if is_listening; then echo 'restarting the service'; systemctl restart --no-block sluice; sleep 12; fi
   service_log 12
   rm $DISK/filler
