@@ -208,7 +208,7 @@ class SecretUrls(RoleTest):
         calls += [("POST", "/admin/v1/overview", {"kind": "subscriptions"}), ("POST", "/admin/v1/wait", {"timeout": "0s"})]
         for call in calls:
             with self.subTest(call):
-                self.assertIn(url, self.expect(200, "reader", *call))
+                self.assertIn(url.replace("s3cret", "[hidden]"), self.expect(200, "reader", *call))
                 self.assertNotIn("s3cret", self.expect(200, "support", *call))
 
 

@@ -74,7 +74,7 @@ class QueueOptions(CommandTest):
     def test_an_invalid_option_is_refused_and_changes_nothing(self):
         self.serve()
         self.create_with({FLOW: "concurrency=2"})
-        for flags, message in [(["--key-rate", "5"], "--key-rate: "), (["--history", ""], "the value is empty"),
+        for flags, message in [(["--key-rate", "5/week"], "--key-rate: "), (["--history", ""], "the value is empty"),
                                (["--user-agent", "a history=full"], "must not contain spaces"),
                                (["--no-retry", "gone"], "--no-retry: "), (["--ordered"], "ordered cannot be combined"),
                                (["--sign", "a", "--no-sign"], "excludes"), (["--preset", "webhooks"], "--preset")]:

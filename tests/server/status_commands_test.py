@@ -275,7 +275,7 @@ class Refusals(StatusCase):
             ("dead_letter_policy.dead_letter_topic", subscription(deadLetterPolicy={"deadLetterTopic": f"{TOPICS}/missing"})),
             ("snapshot", ("POST", f"/v1/{SUBSCRIPTIONS}/worker:seek", {"snapshot": "projects/local/snapshots/missing"})),
             ("url", key(url="ftp://files.test")),
-            ("rate", key(rate="5")),
+            ("rate", key(rate="5/week")),
             ("sign", key(sign="unknown")),
             ("replay_id", ("POST", "/admin/v1/tasks:replay", {"queue": MAIL, "ids": ["1"], "replay_id": "a b"})),
         ):
