@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -22,10 +23,10 @@ static_assert(kHidden.size() <= kRedactedBytesMin, "bounded text must stay withi
 
 /// A key after one of these words only names something.
 constexpr std::string_view kKindsOfPlainKeys[] = {
-    "partition", "routing", "shard",   "sharding", "order",       "ordering", "sort",      "group",
-    "cache",     "event",   "message", "trace",    "correlation", "object",   "record",    "entity",
-    "public",    "request", "unique",  "job",      "task",        "tenant",   "issue",     "s3",
-    "kafka",     "file",    "lock",    "row",      "primary",     "foreign",  "surrogate", "page"};
+    "partition", "routing", "shard",   "sharding", "order",       "ordering",  "sort",   "group",
+    "cache",     "event",   "message", "trace",    "correlation", "object",    "record", "entity",
+    "public",    "request", "unique",  "job",      "task",        "tenant",    "issue",  "s3",
+    "kafka",     "file",    "lock",    "row",      "foreign",     "surrogate", "page"};
 constexpr std::string_view kKindsOfPlainTokens[] = {"page", "continuation", "next"};
 
 /// Returns whether `word` of a header's name, between its two neighbours, may name a secret.
@@ -42,13 +43,18 @@ bool MayNameSecret(std::string_view previous, std::string_view word, std::string
     return !kind.starts_with("idempoten") && !kind.starts_with("dedup") && next != "id" &&
            next != "count" && !std::ranges::contains(plain_kinds, kind);
   }
-  if (word.starts_with("key")) return !word.starts_with("keyword") && !word.starts_with("keyspace");
+  if (word.starts_with("key"))  // as in X-Keys or X-Key2, but not in X-Keyboard
+    return word == "keys" || absl::ascii_isdigit(word.back());
   return IsCredentialHeader(word);
 }
 
 /// A short value under a name that may well be harmless, as in `code=DE`, is no secret.
 bool IsCredentialParameter(std::string_view name, std::string_view value) {
-  return StaysAtOrigin(name, /*is_strict=*/false) || IsSameHeader(name, "sig") ||
+  constexpr std::array kNames{"sig", "pass", "pwd"};
+  return StaysAtOrigin(name, /*is_strict=*/false) ||
+         absl::EndsWithIgnoreCase({name.data(), name.size()}, "signature") ||
+         std::ranges::any_of(kNames,
+                             [name](const char* each) { return IsSameHeader(name, each); }) ||
          (value.size() >= kRedactedBytesMin &&
           (IsCredentialHeader(name) || IsSameHeader(name, "code")));
 }
@@ -106,7 +112,6 @@ bool StaysAtOrigin(std::string_view header_name, bool is_strict) {
   if (!IsCredentialHeader(header_name)) return false;
   const std::vector<std::string> words = absl::StrSplit(
       "-" + absl::AsciiStrToLower(std::string(header_name)) + "-", absl::ByAnyChar("-_"));
-  if (std::ranges::contains(words, "api")) return true;
   for (std::size_t i = 1; i + 1 < words.size(); ++i) {
     if (MayNameSecret(words[i - 1], words[i], words[i + 1])) return true;
   }

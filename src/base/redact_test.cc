@@ -24,7 +24,8 @@ TEST(Redact, OnlyAHeaderThatIsClearlyNoSecretLeavesItsOrigin) {
   for (const char* name :
        {"Idempotency-Key", "X-Idempotence-Key", "X-Partition-Key", "X-PartitionKey",
         "x_routing_key", "x-goog-pubsub-ordering-key", "X-Tenant-Key", "X-Key-Id", "X-Keyspace",
-        "X-Page-Token", "X-Max-Tokens", "X-Token-Count", "X-Authored-By", "X-Keywords"})
+        "X-Page-Token", "X-Max-Tokens", "X-Token-Count", "X-Authored-By", "X-Keywords",
+        "X-Keycloak-Realm", "X-Api-Key-Id"})
     EXPECT_FALSE(StaysAtOrigin(name, /*is_strict=*/false)) << name;
   for (const char* name :
        {"Authorization", "X-Auth", "Cookie", "X-Event-Api-Key", "apikey", "X-Partition-Key-Secret",
@@ -45,6 +46,8 @@ TEST(Redact, HidesTheCredentialsOfAUrlAndRefusesTheResult) {
   EXPECT_EQ(shown, "https://[hidden]@a.test/hooks/[hidden]?page=2&api_key=[hidden]");
   EXPECT_FALSE(CheckNotHidden(shown, "url").ok());
   EXPECT_EQ(HideCredentialsInUrl("?to=http://a/&sig=s"), "?to=http://a/&sig=[hidden]");
+  EXPECT_EQ(HideCredentialsInUrl("?X-Goog-Signature=s&pwd=p"),
+            "?X-Goog-Signature=[hidden]&pwd=[hidden]");
   EXPECT_FALSE(CheckNotHidden("/x?token=%5Bhidden%5D&n=2", "url").ok());
   for (const char* token : {"/3f2504e0-4f89-11d3-9a0c-0305e82c3301", "/QxTbLwZrKpVnHsJdMcFgYe",
                             "/ciqjppl3irrdrdwxlzeoqhjwih"})

@@ -311,7 +311,7 @@ class FullDisk(PubsubTest):
         self.new_pair()
         failing = self.subscription + "-failing"
         self.new_subscription(failing)
-        self.publish(*map(str, range(150)))
+        self.publish(*map(str, range(300)))
         receiver = self.enterContext(Target())
         parent = self.topic.split("/topics/")[0] + "/locations/l"
         job = {"name": f"{parent}/jobs/stopped", "schedule": "every 24 hours", "httpTarget": {"uri": receiver.url}}
@@ -322,10 +322,14 @@ class FullDisk(PubsubTest):
         type(self).start()
         self.assertGreater(shutil.disk_usage(self.disk).free, 20 << 20, "a reserve that does not fit leaves room for other programs")
         self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
-        self.ack(self.pull_until(150))
-        self.subscriber.modify_ack_deadline(subscription=failing, ack_ids=ids(self.pull_until(150, failing)), ack_deadline_seconds=0)
+        batch = self.pull_until(300)
+        self.subscriber.modify_ack_deadline(subscription=self.subscription, ack_ids=ids(batch[:100]), ack_deadline_seconds=0)
+        self.ack(batch[100:])
+        self.assertNotIn("DISK_SLOWDOWN", str(self.explain(self.subscription)), "most of the batch has succeeded")
+        self.ack(self.pull_until(100))
+        self.subscriber.modify_ack_deadline(subscription=failing, ack_ids=ids(self.pull_until(300, failing)), ack_deadline_seconds=0)
         self.assertEqual(self.explain(failing)["waits"][0]["reason"], "DISK_SLOWDOWN")
-        self.pull_until(150, failing)  # after its pause
+        self.pull_until(300, failing)  # after its pause
         wait_until(lambda: "disk" in self.explain(job["name"])["summary"], ENDS_SOON, lambda: str(self.explain(job["name"])))
         self.assertEqual(receiver.count(), 0)
         self.ballast.unlink()
