@@ -2,7 +2,7 @@
 #pragma once
 
 // The producers and receivers of the workload in full_disk_workload.h: queues, subscriptions and
-// jobs with backlogs that succeed, fail for a while, fail for good, or expire.
+// jobs with backlogs that succeed, fail for a while, fail permanently, or expire.
 
 #include <cstdint>
 #include <functional>

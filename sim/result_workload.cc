@@ -244,6 +244,7 @@ class ResultWorkload final : public Workload {
       world_.RunUntil(world_.now() + absl::Milliseconds(100));
     }
     std::vector<core::DeliveredMessage> messages;
+    messages.reserve(all.size());
     for (auto& [id, message] : all) messages.push_back(std::move(message));
     return messages;
   }

@@ -48,7 +48,7 @@ bool MayNameSecret(std::string_view previous, std::string_view word, std::string
   return IsCredentialHeader(word);
 }
 
-/// A short value under a name that may well be harmless, as in `code=DE`, is no secret.
+/// A short value under a name that may well be harmless, as in `code=DE`, is not a secret.
 bool IsCredentialParameter(std::string_view name, std::string_view value) {
   constexpr std::array kNames{"sig", "pass", "pwd"};
   return StaysAtOrigin(name, /*is_strict=*/false) ||

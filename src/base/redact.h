@@ -20,9 +20,9 @@ inline constexpr std::string_view kHidden = "[hidden]";
 [[nodiscard]] bool IsCredentialHeader(std::string_view name);
 
 /// Whether a header stays behind when a redirect, or the URL of a key, sends its request to another
-/// origin. That is a credential header, unless its name clearly says that it is no secret, because
-/// dropping a header does more harm than hiding it. In strict mode, it is only Authorization and
-/// Cookie, as at Google.
+/// origin. That is a credential header, unless its name clearly says that it is not a secret,
+/// because dropping a header does more harm than hiding it. In strict mode, it is only
+/// Authorization and Cookie, as at Google.
 [[nodiscard]] bool StaysAtOrigin(std::string_view header_name, bool is_strict);
 
 /// Hides the user and password of `url`, the query parameters that are named like credentials, and

@@ -92,7 +92,7 @@ Status WriteFileAtomically(FileSystem& fs, const std::string& path, std::string_
 
 Status WriteFileAtomically(FileSystem& fs, const std::string& path,
                            std::span<const std::string_view> parts) {
-  // A draft is written anew each time, so unlike other writes, this one can be repeated.
+  // A draft is written from its start each time, so unlike other writes, this one can be repeated.
   SpaceReserve* const reserve = fs.space_reserve();
   const auto write = [&] { return WriteDraft(fs, path, parts); };
   SLUICE_RETURN_IF_ERROR(reserve == nullptr ? write() : reserve->Spend(0, write));

@@ -33,7 +33,7 @@ class SpaceReserve {
   /// Calls `allocate`, which needs about `bytes`. While the disk is too full for it, the reserve
   /// gives up space and calls it again. Returns the last result.
   Status Spend(std::uint64_t bytes, Allocate allocate);
-  /// Takes back what the reserve has given up, as far as the disk has space. Call it right after
+  /// Takes back what the reserve has released, as far as the disk has space. Call it right after
   /// deleting a file, before another program takes that space.
   void Refill();
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }

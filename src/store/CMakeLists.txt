@@ -18,7 +18,7 @@ if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_store_rocksdb
     SOURCES
       rocksdb_options.cc rocksdb_status.cc rocksdb_store.cc compaction_space.cc stalled_compactions.cc
-      bulk_deletion.cc checked_files.cc key_samples.cc small_tables.cc space_reclaimer.cc sparse_tables.cc
+      bulk_deletion.cc checked_files.cc key_samples.cc small_compaction.cc small_tables.cc space_reclaimer.cc sparse_tables.cc
     DEPS sluice_env sluice_store sluice_rocksdb_import Threads::Threads)
 
   sluice_test(store_rocksdb_test SLOW

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "store/compaction_space.h"
+#include "store/small_compaction.h"
 
 namespace sluice::store {
 namespace {

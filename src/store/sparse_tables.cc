@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
-#include "store/compaction_space.h"
 #include "store/key_samples.h"
+#include "store/small_compaction.h"
 
 namespace sluice::store {
 namespace {
