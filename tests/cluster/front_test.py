@@ -379,7 +379,7 @@ class Changes(ClusterTest):
         self.sluice(new, "cluster", "hand-over")
         cluster.settle()
         self.sluice(old, "queues", "show", "mail-reloaded")
-        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 7\n")
+        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 8\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")
         self.sluice(old, "cluster", "raise-format", "1", code=2)
