@@ -13,7 +13,7 @@ PLACES = [
     r'\w_\(("\w+"), "\w+", [&\w.]*log',  # a WarningLimiter
     r'(?:add\(|return \{)("job_\w+")',
     r'DropEvent\{[\w:]+, ("\w+")',
-    r'kEventDropped = ("\w+")',
+    r'(?:kEventDropped|kResultsWaitEvent) = ("\w+")',
 ]
 
 
