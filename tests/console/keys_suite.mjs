@@ -118,7 +118,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.submit('Save', {'Rate': '50/s', 'Signing secret': 'hooks/2', 'Burst': '7'});
   await tab.says(/^Saved the settings of .*\. To send its dead letters too, press Retry\.$/);
   assert.equal(await tab.page.getByText('Retrying 1 failed task now').count(), 0, 'the key is paused');
-  await tab.page.locator('#notices').getByText(/Authorization and Cookie/).waitFor();
+  await tab.page.locator('#notices').getByText(/their credentials, such as Authorization/).waitFor();
   await tab.says('/moved?token=********');
   await tab.says("URL, used instead of each task's own until you clear it");
   await look(tab, 'key-paused');

@@ -22,7 +22,7 @@ const SETTINGS = [
     kind: TEXT,
     isHalf: false,
     placeholder: "Each task's own",
-    hint: "Replaces the URL of every task with this key, also of future ones, until you clear it. If the host differs, a task's Authorization and Cookie headers are not sent.",
+    hint: "Replaces the URL of every task with this key, also of future ones, until you clear it. If the host differs, a task's credentials, such as Authorization, are not sent.",
   },
   {
     name: 'sign',
