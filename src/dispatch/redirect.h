@@ -26,7 +26,7 @@ struct Redirect {
   core::HttpMethod method = core::HttpMethod::kPost;
   bool is_body_kept = true;
   /// Whether the new URL has the same scheme, host and port as the old URL. If it does not, the
-  /// caller must remove the Authorization and Cookie headers.
+  /// caller must remove the credentials (StaysAtOrigin).
   bool is_same_origin = false;
 };
 
