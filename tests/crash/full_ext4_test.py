@@ -5,6 +5,7 @@ Requires root and a loop device.
 """
 
 import base64
+import contextlib
 import os
 import pathlib
 import shutil
@@ -53,7 +54,8 @@ class Rig:
 
         def holds():
             if self.ballast.exists() and (excess := shutil.disk_usage(self.disk).free - (free_mib << 20)) > 0:
-                with open(self.ballast, "ab") as file:
+                # The server or the file's own metadata may take the last blocks first.
+                with open(self.ballast, "ab") as file, contextlib.suppress(OSError):
                     os.posix_fallocate(file.fileno(), file.tell(), excess)
             time.sleep(0.2)  # the wait takes minutes, so this spares the CPU
             assert self.server.process.poll() is None, self.server.output()
@@ -133,7 +135,7 @@ def test_a_purge_frees_the_space_that_lets_stopped_queues_continue(rig):
     rig.sluice("queues", "pause", "healthy")
     rig.sluice("queues", "pause", "purged")
     rig.create("healthy", ["/good"], 100, 100)
-    rig.create("purged", ["/good"], SMALL_COUNT, 2000, id_length=32)
+    rig.create("purged", ["/good"], SMALL_COUNT, 4000, id_length=32)  # enough to refill the reserve too
     rig.server.stop()
     (rig.disk / "RESERVE").unlink()  # The start then gets a smaller one.
     with open(rig.ballast, "wb") as file:
