@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/http_headers.h"
+#include "base/server_address.h"
 #include "base/url.h"
 
 namespace sluice {
