@@ -4,6 +4,7 @@
 import os
 import pathlib
 import shutil
+import unittest
 
 import namespaces
 from cluster_case import NodeClients, PostgresCase
@@ -12,6 +13,7 @@ from server import READY_SECONDS, wait_until
 BODY = b"x" * 900_000
 
 
+@unittest.skipUnless(namespaces.can_create(), "a small file system needs root")
 class FullDiskTest(PostgresCase):
     def add_node_with_small_disk(self, cluster):
         """Returns the node, and the path of another program's file on its disk."""
