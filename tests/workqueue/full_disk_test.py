@@ -53,7 +53,7 @@ class FullDiskTest(unittest.TestCase):
         ran = self.work("run", "--max", str(len(expected)), "--concurrency", str(concurrency), "--", "echo").split()
         if concurrency <= 4:
             self.assertRegex(self.errors, r"\Asluice: working on .*\nsluice: finished after .*\n\Z")
-        self.assertTrue(sorted(ran) == expected)
+        self.assertTrue(sorted(ran) == expected, f"{len(ran)} runs of {len(set(ran))} keys; {self.errors[-2000:]}")
         self.assertEqual(self.work("ls", "--json"), "")
 
     def test_enqueue_stops_at_once_and_the_queue_drains_and_returns_its_space(self):

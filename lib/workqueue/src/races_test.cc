@@ -124,6 +124,14 @@ TEST_F(RacesTest, KeyWhoseClaimCannotBeFinishedRunsOnceMore) {
   EXPECT_THAT(Ready(), ElementsAre("a"));
 }
 
+TEST_F(RacesTest, KeyThatIsClaimedOnAFullDiskRunsOnce) {
+  MustEnqueue("a");
+  store_.Fail(StoreCall::kDelete, StoreFull("queue.db"));
+  Claim claim = MustStart("a");
+  EXPECT_TRUE(claim.Complete(false).ok());
+  EXPECT_THAT(Names(), ElementsAre());
+}
+
 TEST_F(RacesTest, ClaimWithoutAReplyIsRecognised) {
   MustEnqueue("a");
   store_.LoseReply(StoreCall::kCopy);

@@ -12,6 +12,8 @@ constexpr env::BackoffPolicy kDeleteBackoff{.initial = absl::Milliseconds(500),
                                             .max = absl::Seconds(30),
                                             .multiplier = 2,
                                             .jitter = {1, 2}};
+// On a full disk, a deletion needs room in the folder's log, which a reader can occupy briefly.
+constexpr int kFullStoreRetriesMax = 3;
 
 std::string NameIn(KeyState state, const HeldKey& held) {
   return ObjectName(state, KeyOf(held.object.name));
@@ -89,7 +91,10 @@ StatusOr<Settled> Delete(Context& context, const HeldKey& held) {
 Status DeleteWithRetries(Context& context, const std::string& name, ObjectVersion version) {
   for (int failures = 1;; ++failures) {
     Status deleted = context.store.Delete(name, version);
-    if (!IsBusy(deleted) || failures > kConflictAttemptsMax) return deleted;
+    const bool is_retried = IsStoreFull(deleted)
+                                ? failures <= kFullStoreRetriesMax
+                                : IsBusy(deleted) && failures <= kConflictAttemptsMax;
+    if (!is_retried) return deleted;
     context.wait(kDeleteBackoff.Delay(failures, context.random));
   }
 }

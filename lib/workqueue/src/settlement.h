@@ -32,7 +32,7 @@ enum class Settled : std::uint8_t { kDone, kLost };
                                                   const Metadata& metadata);
 [[nodiscard]] StatusOr<Settled> Delete(Context& context, const HeldKey& held);
 
-/// Deletes an object. Retries with backoff after conflicts and rate limits.
+/// Deletes an object. Retries with backoff after conflicts and rate limits, and on a full disk.
 [[nodiscard]] Status DeleteWithRetries(Context& context, const std::string& name,
                                        ObjectVersion version);
 
