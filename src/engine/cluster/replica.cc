@@ -18,8 +18,12 @@ Replica::Replica(Recovered recovered, store::Store& store, std::uint64_t reserve
 void Replica::MeasureRoom() {
   const DiskSpace space = MeasureDiskSpace(reserve_bytes_, *recovered_.log, store_);
   disk_level_ = space.level;
-  room_bytes_ =
-      space.usable_bytes - std::min(space.usable_bytes, FreeBytesLeftByMoves(reserve_bytes_));
+  // Before the next measurement, the log may prepare a whole segment from what is above the
+  // reserve.
+  const std::uint64_t free = recovered_.log->FreeBytes().value_or(0);
+  const std::uint64_t for_segment = std::min(free - std::min(free, reserve_bytes_), reserve_bytes_);
+  room_bytes_ = space.usable_bytes -
+                std::min(space.usable_bytes, FreeBytesLeftByMoves(reserve_bytes_) + for_segment);
 }
 
 Status Replica::AppendFrame(const journal::Position& position, std::string_view frame) {
