@@ -62,8 +62,8 @@ void FullDiskClients::Begin() {
   CreateJobs();
   for (const char* name : {"healthy", "failing", "retrying", "outage", "doomed", "spare"})
     CreateBacklog(name, world_.now() + kCreationTime);
+  world_.RunUntil(world_.now() + kCreationTime);  // so that the next call overtakes no create
   CountTasks(std::nullopt);  // whose reply waits for the backlogs, which takes long in a cluster
-  world_.RunUntil(world_.now() + kCreationTime);
   SchedulePull(absl::Seconds(60));
 }
 
@@ -216,13 +216,13 @@ void FullDiskClients::CreateTask(const std::string& name, std::size_t bytes, Tim
   task.task_id = fmt::format("t{}", queue.tasks.size());
   task.schedule_time = due;
   task.request.body.assign(bytes, 'x');
-  queue.body_bytes += bytes;
   Task& record = queue.tasks[task.task_id];
   record.fate = queue.fates[random_.Below(queue.fates.size())];
   world_.Send(fmt::format("create task {}/{}", name, task.task_id),
               engine::CreateTask{FullDiskQueueName(name), task},
-              [this, &record](const engine::Reply& reply) {
+              [this, &queue, &record, bytes](const engine::Reply& reply) {
                 record.is_acknowledged = reply.ok();
+                if (reply.ok()) queue.body_bytes += bytes;
                 if (absl::IsResourceExhausted(reply.status()))
                   ++world_.report().counts["tasks refused"];
               });

@@ -52,7 +52,7 @@ class FullDiskClients {
     std::int32_t attempts_max = -1;
     std::vector<Fate> fates;  // a new task gets one of these
     std::map<std::string, Task> tasks = {};
-    std::uint64_t body_bytes = 0;
+    std::uint64_t body_bytes = 0;  // of the tasks that are known to exist
   };
 
   [[nodiscard]] std::size_t LargeSize();
