@@ -135,13 +135,14 @@ class Commands:
             process.wait(READY_SECONDS)
             self.wait_until_unlocked()
 
-    def test_other_process_groups_get_sigterm_first(self):
-        step = "timeout 120 sh -c 'trap \"echo cleaned; exit\" TERM; echo ready; while :; do sleep 0.02; done'"
-        process = self.start(f"trap : TERM; {step}", flags=["--grace", "2s"])
+    def test_a_step_gets_one_sigterm_if_its_command_forwards_it(self):
+        self.write("step", "trap 'echo signal; n=50' TERM; echo ready; n=-1; while [ $n != 0 ]; do sleep 0.01; n=$((n-1)); done")
+        # With `set -m`, the step has its own group. The pause keeps the kernel from merging two signals.
+        process = self.start("set -m; sh step & step=$!; trap 'sleep 0.2; kill $step; wait' TERM; wait", flags=["--grace", "3s"])
         self.wait_for("ready\n")
         process.terminate()
         self.assert_ends(process)
-        self.assertIn("cleaned\n", self.read("out"))
+        self.assertEqual(self.read("out").count("signal\n"), 1)
 
     def test_a_step_may_clean_up_after_its_shell_has_died(self):
         cleanup = 'trap "" TERM; sleep 0.3; echo cleaned; exit'

@@ -68,8 +68,8 @@ bool HasExited(const env::ChildProcess& child) {
   return info.si_pid != 0;
 }
 
-/// Waits for the child to exit. On a stop or a lost lease, the session gets SIGTERM once, and the
-/// child's group gets SIGKILL at the earliest deadline. Returns that deadline, if there is one.
+/// Waits for the child to exit. On a stop or a lost lease, the child's group gets SIGTERM once, and
+/// SIGKILL at the earliest deadline. Returns that deadline, if there is one.
 std::optional<env::MonotonicTime> Supervise(const env::ChildProcess& child, Duration grace,
                                             const ProgramRun& run) {
   env::ThreadPool timer({.name = "kill-timer"});
@@ -85,9 +85,6 @@ std::optional<env::MonotonicTime> Supervise(const env::ChildProcess& child, Dura
                         env::After(env::SteadyClock().Now(), delay));
     if (is_first) child.SignalGroup(SIGTERM);
     try {
-      // One thread interrupts all runs whose leases expire together, so a search here would delay
-      // the others. The child is unreaped while the timer exists, so the id is still its own.
-      if (is_first) timer.Post([&child] { SignalOtherGroups(child.pid(), SIGTERM); });
       timer.PostAfter(delay, kill_group);
     } catch (const std::system_error&) {
       kill_group();  // out of threads: too early is safer than never
@@ -178,6 +175,9 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
   const std::optional<env::MonotonicTime> kill_time = Supervise(child, program.grace, run);
   const bool was_interrupted = kill_time.has_value();
   const pid_t session = child.pid();
+  // Not earlier, because a program may forward the signal, and many steps skip their cleanup at a
+  // second one. The child is still unreaped, so the id is its own.
+  if (was_interrupted) SignalOtherGroups(session, SIGTERM);
   const env::ExitStatus status = child.Reap();
   BackgroundWork work(session);
   // A shell dies of SIGTERM at once, while the step that it has started may still be cleaning up.
