@@ -21,6 +21,10 @@ constexpr Duration kDrainTimeMax = absl::Hours(3);
 constexpr Duration kHungerMax = absl::Seconds(2);
 constexpr Duration kLongJob = absl::Minutes(8);
 constexpr int kAttemptsMax = 5;
+/// What a worker that announces no limit gets before it has read anything.
+constexpr std::int64_t kFirstWithoutLimit = 20;
+/// What a worker that announces no limit can have beyond twice its own limit.
+constexpr std::int64_t kKeptWithoutLimit = 50;
 
 class Run {
  public:
@@ -57,7 +61,7 @@ class Run {
       Add(is_uniform ? longest : random_.UpTo(longest), /*keys=*/2 * limit);
     Publish();
     for (std::int64_t n = random_.Between(1, 3); n > 0; --n) {
-      Join(workers_.empty() ? limit : DrawLimit());
+      Join(DrawKind(), workers_.empty() ? limit : DrawLimit());
       RunFor(random_.UpTo(longest));
       if (report_.restarts == 0 && random_.OneIn(4)) Restart();
     }
@@ -66,22 +70,26 @@ class Run {
 
   void FillOneWorker() {
     Begin(/*is_ordered=*/false);
+    const ClientKind& kind = DrawKind();
     const std::int64_t limit = DrawLimit();
     // With brief jobs among them, Python still holds four fifths of its limit, and does not read.
     const std::int64_t brief = random_.OneIn(2) ? limit / 5 : 0;
-    const std::int64_t count = brief > 0 ? limit : limit * random_.Between(1, 8);
+    std::int64_t count = brief > 0 ? limit : limit * random_.Between(1, 8);
+    // Only unread messages show that a worker without a limit is full.
+    if (!kind.announces_limit) count += 2 * (limit + kKeptWithoutLimit);
     for (std::int64_t n = 0; n < count; ++n) Add(n < brief ? absl::Seconds(2) : kLongJob);
     const bool is_backlog_first = random_.OneIn(2);
     if (is_backlog_first) Publish();
-    const Worker& full = Join(limit);
+    const Worker& full = Join(kind, limit);
     RunFor(absl::Seconds(2));
     Publish();
     RunFor(absl::Seconds(70));  // longer than any first lease
     CheckWhatIsKept(full);
 
     // The next worker has room for the rest of the backlog, and for the new messages.
-    const std::int64_t burst_max = DrawLimit() / 2;
-    Join(2 * (count + burst_max));
+    const ClientKind& idle = DrawKind();
+    const std::int64_t burst_max = idle.announces_limit ? DrawLimit() / 2 : kFirstWithoutLimit;
+    Join(idle, 2 * (count + burst_max));
     RunFor(absl::Seconds(10));
     for (int round = 0; round < 5 && ok(); ++round) {
       const std::size_t first = messages_.size();
@@ -104,13 +112,14 @@ class Run {
     for (std::int64_t n = random_.Between(1, 2); n > 0; --n)
       messages_[random_.Below(messages_.size())].duration.reset();
     Publish();
-    for (std::int64_t n = random_.Between(1, 2); n > 0; --n) Join(limit);
+    for (std::int64_t n = random_.Between(1, 2); n > 0; --n) Join(DrawKind(), limit);
     Drain();  // nobody acknowledges such a message, so it can leave only as a dead letter
   }
 
   // --- Their steps ---
 
   std::int64_t DrawLimit() { return random_.Pick<std::int64_t>(5, 20, 60); }
+  const ClientKind& DrawKind() { return kClientKinds[random_.Below(kClientKinds.size())]; }
 
   void Begin(bool is_ordered) {
     config_.is_ordered = is_ordered;
@@ -135,9 +144,8 @@ class Run {
     for (auto& [worker, fed] : last_fed_) fed = now();
   }
 
-  const Worker& Join(std::int64_t limit) {
+  const Worker& Join(const ClientKind& kind, std::int64_t limit) {
     const std::string name = fmt::format("worker {}", workers_.size() + 1);
-    const ClientKind& kind = kClientKinds[random_.Below(kClientKinds.size())];
     Trace("{} joins with {} and a limit of {}", name, kind.name, limit);
     last_fed_[name] = now();
     return workers_.emplace_back(
@@ -230,7 +238,9 @@ class Run {
     const auto& [name, kind, limit, sabotage] = full.options();
     const std::int64_t ahead = kind.streams * std::max<std::int64_t>(limit / 20, 1);
     const std::int64_t kept = full.held() + full.unread() - limit;
-    if (sabotage != Sabotage::kIgnoreLimits && kept > (kind.streams == 1 ? 0 : limit + 2 * ahead))
+    std::int64_t kept_max = kind.streams == 1 ? 0 : limit + 2 * ahead;
+    if (!kind.announces_limit) kept_max = limit + kKeptWithoutLimit;
+    if (sabotage != Sabotage::kIgnoreLimits && kept > kept_max)
       Fail("{} with a limit of {} keeps {} more from other workers", name, limit, kept);
     if (const std::int64_t said = ExplainUnread(); said != full.unread())
       Fail("explain counts {} unread messages instead of {}", said, full.unread());

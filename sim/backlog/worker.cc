@@ -56,6 +56,7 @@ void Worker::Connect() {
     const bool is_hidden = sabotage == Sabotage::kIgnoreClients;
     core::StreamRequest request = core::testing::StreamOf(
         is_hidden ? own : process, options_.limit * (sabotage == Sabotage::kIgnoreLimits ? 10 : 1));
+    if (!kind.announces_limit) request.outstanding_max = request.outstanding_bytes = 0;
     request.lease = kind.first_lease;
     request.client_id = kind.keeps_client_id && !is_hidden ? process : own;
     request.has_keepalives = kind.sends_protocol_version;

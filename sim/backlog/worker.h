@@ -2,7 +2,7 @@
 #pragma once
 
 // A process that subscribes with one of Google's clients, as the server sees it. All these clients
-// announce their whole limit on each stream, confirm a message when they read it, extend the leases
+// announce one limit on each stream, confirm a message when they read it, extend the leases
 // of what they hold, and send keepalives even while they do not read. ClientKind has what differs.
 //
 // Ownership: the server and the handler must outlive the worker.
@@ -43,10 +43,14 @@ struct ClientKind {
   bool sends_protocol_version = false;
   bool keeps_client_id = true;  // otherwise, each stream has a new one
   Duration first_lease = absl::Seconds(60);
+  bool announces_limit = true;
 };
 
 inline constexpr std::array kClientKinds = {
     ClientKind{.name = "Python", .reading = ClientKind::Reading::kBelowFourFifths},
+    ClientKind{.name = "Python with legacy flow control",
+               .reading = ClientKind::Reading::kBelowFourFifths,
+               .announces_limit = false},
     ClientKind{.name = "Node.js",
                .streams = 5,
                .sends_protocol_version = true,

@@ -25,6 +25,14 @@ constexpr Duration kGroupOpeningMax = absl::Seconds(1);
 constexpr std::int64_t kManyStreams = 5;
 /// A stream of a large group can always have this part of its limit unread.
 constexpr std::int64_t kUnreadDivisor = 20;
+/// A stream without a limit can always have this many messages unread. Python reads a whole
+/// response even if that overfills it, so a larger number would leave a small worker with hours of
+/// work.
+constexpr std::int64_t kUnreadWithoutLimit = 20;
+/// It can have one more for this many that its client has read and still holds.
+constexpr std::int64_t kReadPerUnread = 4;
+/// The time in which a client that confirms messages does so for the first ones of its stream.
+constexpr Duration kFirstReceiptMax = absl::Seconds(3);
 
 // Google's Python client, once it is full, reads again only below four fifths of its limit.
 bool IsNear(std::int64_t held, std::int64_t limit) {
@@ -77,6 +85,7 @@ struct UnreadLeases::Stream {
   std::shared_ptr<StreamGroup> group;      // null once the stream has ended
   std::shared_ptr<ClientAccount> account;  // null without a client id
 
+  Time first_sent = absl::InfiniteFuture();
   Holding leased;
   Holding read;  // the leased messages that the client has named
   /// The newest lease that the client has named. It has read all earlier ones of the stream too.
@@ -86,6 +95,7 @@ struct UnreadLeases::Stream {
   Time behind_since;
 
   [[nodiscard]] bool is_open() const { return group != nullptr; }
+  [[nodiscard]] bool has_limit() const { return limit.messages > 0 || limit.bytes > 0; }
   [[nodiscard]] bool is_behind() const { return kept_through != 0; }
   void CatchUp() {
     if (std::exchange(kept_through, 0) != 0) --group->behind;
@@ -179,9 +189,10 @@ void UnreadLeases::SkipPause(Duration pause, Time now) {
 
 // --- Leases ---
 
-void UnreadLeases::LeasesBegan(ReceiverId id, const Holding& sent) {
+void UnreadLeases::LeasesBegan(ReceiverId id, const Holding& sent, Time now) {
   Stream* stream = Find(id);
   if (stream == nullptr) return;
+  stream->first_sent = std::min(stream->first_sent, now);
   stream->leased.Add(sent);
   stream->group->leased.Add(sent);
 }
@@ -194,7 +205,8 @@ bool UnreadLeases::LeaseEnded(ReceiverId id, std::uint32_t bytes, bool has_arriv
   if (has_arrived) stream->read.Add(message, -1);
   if (stream->is_open()) {
     stream->group->leased.Add(message, -1);
-    if (has_arrived && stream->IsOneOfMany(now)) stream->group->CountFinished(message, now);
+    if (has_arrived && (!stream->has_limit() || stream->IsOneOfMany(now)))
+      stream->group->CountFinished(message, now);
     if (stream->leased.messages == 0) stream->CatchUp();
   } else {
     if (has_arrived) stream->account->carried.Add(message, -1);
@@ -281,6 +293,19 @@ std::int64_t UnreadLeases::ShareOf(const Stream* stream, std::int64_t limit) {
   return std::max<std::int64_t>(limit / std::min(stream->group->streams, kManyStreams), 1);
 }
 
+std::optional<std::int64_t> UnreadLeases::RoomWithoutLimit(const Stream* stream, Time now) const {
+  if (stream == nullptr || stream->has_limit()) return std::nullopt;
+  // A client that confirms nothing may collect many messages before it acknowledges the first.
+  // Keep spares none of those.
+  if (now >= stream->first_sent + kFirstReceiptMax &&
+      !IsLikelyToConfirm(*stream, stream->first_sent)) {
+    return std::nullopt;
+  }
+  const std::int64_t unread = stream->leased.messages - stream->read.messages;
+  return kUnreadWithoutLimit + stream->read.messages / kReadPerUnread +
+         stream->group->PaceAt(now).messages - unread;
+}
+
 Holding UnreadLeases::RoomForNew(const Stream* stream, Time now) {
   constexpr std::int64_t kAny = std::numeric_limits<std::int64_t>::max();
   if (stream == nullptr || !stream->IsOneOfMany(now)) return {kAny, kAny};
@@ -304,8 +329,12 @@ Holding UnreadLeases::RoomForNew(const Stream* stream, Time now) {
 }
 
 Time UnreadLeases::NextRoom(const Stream* stream, Time now) {
-  const bool is_only_for_now =
-      stream != nullptr && stream->group->streams < kManyStreams && stream->IsOneOfMany(now);
+  if (stream == nullptr) return absl::InfiniteFuture();
+  if (!stream->has_limit()) {
+    const Time end = stream->first_sent + kFirstReceiptMax;
+    return end > now ? end : absl::InfiniteFuture();
+  }
+  const bool is_only_for_now = stream->group->streams < kManyStreams && stream->IsOneOfMany(now);
   return is_only_for_now ? stream->group->end_of_opening() : absl::InfiniteFuture();
 }
 

@@ -23,6 +23,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 
 #include "absl/container/btree_map.h"
@@ -83,7 +84,7 @@ class UnreadLeases {
   void SkipPause(Duration pause, Time now);
 
   // --- Leases ---
-  void LeasesBegan(ReceiverId id, const Holding& sent);
+  void LeasesBegan(ReceiverId id, const Holding& sent, Time now);
   /// Returns whether the lease has counted against any stream.
   bool LeaseEnded(ReceiverId id, std::uint32_t bytes, bool has_arrived, Time now);
   /// Reports that all leases have ended at once, as in a seek.
@@ -102,10 +103,13 @@ class UnreadLeases {
   [[nodiscard]] Holding CarriedBy(const Stream* stream, std::int64_t restored) const;
   /// Returns the part of one of its limits that the stream may use.
   [[nodiscard]] static std::int64_t ShareOf(const Stream* stream, std::int64_t limit);
+  /// Returns how many more messages a stream that announces no limit may get. It gets more as its
+  /// client confirms or finishes messages. Returns nothing if this does not bound the stream.
+  [[nodiscard]] std::optional<std::int64_t> RoomWithoutLimit(const Stream* stream, Time now) const;
   /// Returns how much more the stream may get in new messages, apart from its own limits. A client
   /// with many streams gets its limits once, and more only as it reads or finishes messages.
   [[nodiscard]] static Holding RoomForNew(const Stream* stream, Time now);
-  /// Returns when RoomForNew grows by time alone, or InfiniteFuture.
+  /// Returns when either of these rooms may grow by time alone, or InfiniteFuture.
   [[nodiscard]] static Time NextRoom(const Stream* stream, Time now);
   /// Whether the stream's client may not read another message soon, counting all its streams.
   [[nodiscard]] static bool IsNearlyFull(const Stream* stream);
