@@ -33,7 +33,7 @@ sluice_test(runner_test
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_task_sink  # the part with real clients
-    SOURCES advice.cc dry_checks.cc eager_sink.cc failed_records.cc kafka_source.cc make_source.cc record_task.cc
+    SOURCES advice.cc dry_checks.cc eager_sink.cc failed_records.cc input_check.cc kafka_source.cc make_source.cc record_task.cc
       record_writer.cc sink_environment.cc subscription_client.cc subscription_source.cc task_sink.cc
       outbox/reader.cc outbox/relay.cc outbox/row_mapper.cc outbox/row_order.cc outbox/table.cc
     DEPS sluice_kafka sluice_postgres sluice_runner sluice_sink_client sluice_sink_staged)

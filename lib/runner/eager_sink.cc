@@ -7,6 +7,7 @@
 
 #include "runner/create_results.h"
 #include "runner/failed_records.h"
+#include "runner/make_source.h"
 #include "runner/record_writer.h"
 #include "runner/sink_settings.h"
 
@@ -104,6 +105,8 @@ StatusOr<std::unique_ptr<SinkPort>> OpenEagerSink(const RunnerOptions& options, 
       RunRules{.policy = PolicyOf(options),
                .has_guard = options.has_startup_guard,
                .may_wait = !options.is_retry_limit_given,
+               .starts_over = StartsOver(options),
+               .has_task_ids = !options.mapping.task_id.empty(),
                .open_max = settings.writer_options.max_in_flight_tasks()},
       std::move(builder));
   SLUICE_RETURN_IF_ERROR(sink->Open(options, environment, metrics, warn));

@@ -108,6 +108,7 @@ class Host {
  private:
   Status RunToEnd();
   void ReportUnfinishedPipe();
+  void ReportUnfinishedFiles();
   void SaveFinishedCommit();
   Status WithdrawRefusedBatch(const Status& refusal);
   Status Restore();
@@ -149,6 +150,7 @@ class Host {
   bool is_first_batch_ = true;
   bool has_drained_ = false;
   bool has_reported_held_ = false;
+  std::string last_place_;  // of the last record that was read
   std::optional<SourcePosition> saved_position_;
   SourcePosition position_before_commit_;  // where the records of `committing_` begin
   std::string state_memory_;               // buffer of the last encoded batch, for reuse

@@ -18,6 +18,11 @@ bool HasEnd(const RunnerOptions& options) {
   return std::ranges::all_of(options.from, IsRegularFile);
 }
 
+bool StartsOver(const RunnerOptions& options) {
+  return options.checkpoint_dir.empty() && options.kafka.topic.empty() &&
+         options.subscription.empty() && options.postgres.table.empty() && HasEnd(options);
+}
+
 StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
                                                    std::function<void(std::string_view)> warn,
                                                    std::function<bool()> expects_more) {

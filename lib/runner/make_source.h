@@ -18,6 +18,9 @@ namespace sluice::runner {
 /// Whether the run ends by itself. Any other run goes on until it is stopped or its pipe is closed.
 [[nodiscard]] bool HasEnd(const RunnerOptions& options);
 
+/// Whether the source is regular files without checkpoints, which each run reads from the start.
+[[nodiscard]] bool StartsOver(const RunnerOptions& options);
+
 /// Does not read yet. `warn` receives warnings, on any thread. `expects_more` is for a
 /// subscription; see SubscriptionSourceOptions.
 StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,

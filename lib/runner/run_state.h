@@ -38,8 +38,11 @@ enum class Ending : std::uint8_t { kEndOfInput, kStop, kBadRecord, kFailedSource
 struct RunRules {
   FailurePolicy policy = FailurePolicy::kFail;
   bool has_guard = true;
-  /// The user has set no limit for retries, so a run on a pipe may wait out an outage.
+  /// The user has set no limit for retries, so the run may wait out an outage.
   bool may_wait = true;
+  /// A later run would read the same records again, including those that this run finishes.
+  bool starts_over = false;
+  bool has_task_ids = false;
   std::int64_t open_max = 1000;
   /// The guard's limit for tasks that the service has refused. Open records count towards it,
   /// because refusals arrive sooner than successes, which wait for a sync.
@@ -97,10 +100,15 @@ class RunState {
   [[nodiscard]] Status first_held() const { return held_.front().ToStatus(); }
   /// The place of the earliest record that was given back.
   [[nodiscard]] std::optional<std::string> first_given_back() const;
-  /// Whether creates and dead letters are retried beyond their attempts. Nobody can read a pipe's
-  /// records again, but a wrong address must still end the run, and so must a stop.
+  /// Whether creates and dead letters are retried beyond their attempts. That is so if no later run
+  /// could continue this one, but a wrong address must still end the run, and so must a stop.
   [[nodiscard]] bool outlasts_outage() const {
-    return rules_.may_wait && cost_ == ReturnCost::kRecord && has_task_ && !is_stopped_;
+    return rules_.may_wait && (cost_ == ReturnCost::kRecord || rules_.starts_over) && has_task_ &&
+           !is_stopped_;
+  }
+  /// Whether a later run would create tasks of this run a second time.
+  [[nodiscard]] bool has_tasks_to_repeat() const {
+    return rules_.starts_over && !rules_.has_task_ids && has_task_;
   }
 
   /// Recounts the state, and ends the process if it is inconsistent.

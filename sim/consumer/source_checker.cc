@@ -44,7 +44,7 @@ void SinkChecker::OnStart(const RunPlan& run) {
   taken_.clear();
   refused_keys_.clear();
   signalled_at_ = absl::InfiniteFuture();
-  has_trouble_ = has_seen_task_ = had_task_before_trouble_ = false;
+  has_named_repeats_ = has_trouble_ = has_seen_task_ = had_task_before_trouble_ = false;
 }
 
 void SinkChecker::OnSignal() { signalled_at_ = world_.now(); }
@@ -97,6 +97,7 @@ void SinkChecker::OnTask(std::size_t number) {
 }
 
 void SinkChecker::OnLog(std::string_view line) {
+  if (line.starts_with("a new run would create")) has_named_repeats_ = true;
   if (line.starts_with("the input is not finished")) reported_from_ = 0;
   if (line.starts_with("the records from "))
     reported_from_ = NumberOf(line.substr(line.find(':'))) - 1;
@@ -131,7 +132,12 @@ void SinkChecker::OnEnd(const RunEnd& end) {
   const bool is_killed = is_signalled && run_.signal == RunPlan::Signal::kKill;
   const bool is_mistaken = run_.mistake != RunPlan::Mistake::kNone;
   if (world_.now() - signalled_at_ > kStopTimeMax) Fail("the stop has taken too long");
+  const bool must_refuse_file =
+      plan_.starts_over() && plan_.policy == "fail" &&
+      (plan_.has_visible_flaw() || run_.mistake == RunPlan::Mistake::kInTemplate);
+  if (must_refuse_file && has_seen_task_) Fail("a file with a bad record has created tasks");
   const bool has_bad_record =
+      must_refuse_file ||
       std::ranges::any_of(taken_, [this](std::size_t each) { return IsBad(each); });
   if (!end.status.ok() && !is_killed && !is_mistaken && !has_trouble_ && !has_bad_record)
     Fail(fmt::format("the run has failed without a cause: {}", Message(end.status)));
@@ -139,7 +145,7 @@ void SinkChecker::OnEnd(const RunEnd& end) {
   const bool is_guarded = plan_.has_guard && plan_.policy != "fail";
   const bool has_failed_as_a_whole = has_trouble_ || (is_guarded && !has_seen_task_);
   if (is_killed || (!end.status.ok() && has_failed_as_a_whole)) ++abrupt_ends_;
-  if (is_killed || !is_subscription()) {
+  if (!must_refuse_file && (is_killed || !is_subscription())) {
     may_repeat_tasks_ =
         may_repeat_tasks_ || is_killed || !end.status.ok() || !plan_.has_checkpoints;
   }
@@ -151,15 +157,24 @@ void SinkChecker::OnEnd(const RunEnd& end) {
       Fail(fmt::format("{} messages were tried, although the options are wrong", tried));
     }
   }
+  if (plan_.source == SinkPlan::Source::kPipe || plan_.starts_over()) CheckOutage(end);
   if (plan_.source == SinkPlan::Source::kPipe) CheckPipe(end);
+  const bool is_unfinished = !end.status.ok() || taken_.size() < fates_.size();
+  if (plan_.starts_over() && is_unfinished && has_seen_task_ && !plan_.has_task_ids && !is_killed &&
+      !has_named_repeats_) {
+    Fail("the run does not say what a new run would repeat");
+  }
+}
+
+void SinkChecker::CheckOutage(const RunEnd& end) {
+  if (absl::IsUnavailable(end.status) && had_task_before_trouble_ &&
+      signalled_at_ == absl::InfiniteFuture() && !plan_.is_exactly_once) {
+    Fail("the run did not wait for the end of an outage");
+  }
 }
 
 void SinkChecker::CheckPipe(const RunEnd& end) {
   const bool is_stopped = signalled_at_ != absl::InfiniteFuture();
-  if (absl::IsUnavailable(end.status) && had_task_before_trouble_ && !is_stopped &&
-      !plan_.is_exactly_once) {
-    Fail("the run did not wait for the end of an outage");
-  }
   const bool may_cut_drain =
       plan_.has_checkpoints && world_.now() - signalled_at_ >= runner::kDrainTimeMax;
   for (const std::size_t number : taken_) {

@@ -11,6 +11,9 @@
 //   - A good message loses no delivery attempt through another key's bad message, or a stop.
 //   - The tasks of each key of an ordered queue are created in order.
 //   - A record becomes a second task only for a reason, and never with exactly-once delivery.
+//     A bad record that the sink can see is no such reason: after its correction and another run,
+//     each record is one task.
+//   - A run on a file without checkpoints outlasts an outage, and says what a new run would repeat.
 //   - A stop ends a run in time.
 
 #include <cstddef>
@@ -80,6 +83,7 @@ class SinkChecker {
   [[nodiscard]] bool IsBad(std::size_t number) const;
   [[nodiscard]] bool IsInOrderedKey(std::size_t number) const;
   void CheckGivenUp(std::size_t number);
+  void CheckOutage(const RunEnd& end);
   void CheckPipe(const RunEnd& end);
   void CheckLostAttempts(std::size_t number, int lost);
 
@@ -99,6 +103,7 @@ class SinkChecker {
   std::map<std::string, std::size_t> refused_keys_;
   Time signalled_at_ = absl::InfiniteFuture();
   std::size_t reported_from_ = SIZE_MAX;  // the first record that the sink reports as lost
+  bool has_named_repeats_ = false;
   bool has_trouble_ = false;
   bool has_seen_task_ = false;
   bool had_task_before_trouble_ = false;

@@ -58,10 +58,7 @@ class ObservedSource final : public runner::RecordSource {
 
 SimulatedInput::SimulatedInput(World* world, const SinkPlan* plan) : world_(*world), plan_(*plan) {
   if (plan_.source == SinkPlan::Source::kFile) {
-    reader_ = ::memfd_create("records", MFD_CLOEXEC);
-    writer_ = ::dup(reader_);
-    for (const PlannedRecord& record : plan_.records) buffer_.append(record.text).append("\n");
-    CloseWriter();
+    WriteFile();
   } else if (plan_.source == SinkPlan::Source::kPipe) {
     std::array<int, 2> ends{};
     SLUICE_CHECK(::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) == 0, "a pipe can be made");
@@ -75,6 +72,13 @@ SimulatedInput::SimulatedInput(World* world, const SinkPlan* plan) : world_(*wor
 SimulatedInput::~SimulatedInput() {
   if (writer_ >= 0) ::close(writer_);
   if (reader_ >= 0) ::close(reader_);
+}
+
+void SimulatedInput::WriteFile() {
+  if (reader_ < 0) reader_ = ::memfd_create("records", MFD_CLOEXEC);
+  writer_ = ::open(path().c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC);
+  for (const PlannedRecord& record : plan_.records) buffer_.append(record.text).append("\n");
+  CloseWriter();
 }
 
 std::string SimulatedInput::path() const { return fmt::format("/proc/self/fd/{}", reader_); }

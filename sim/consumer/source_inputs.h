@@ -25,6 +25,8 @@ class SimulatedInput {
   ~SimulatedInput();
 
   [[nodiscard]] std::string path() const;
+  /// Replaces the file by one with the plan's present records.
+  void WriteFile();
   /// The writer produces no further record, and soon flushes its buffer and exits.
   void StopWriter();
   /// Fills in what the pipe has given to the sink.

@@ -17,6 +17,7 @@
 #include "env/sim/file_system.h"
 #include "runner/file_source.h"
 #include "runner/host.h"
+#include "runner/input_check.h"
 #include "runner/subscription_source.h"
 #include "runner/task_sink.h"
 #include "sim/consumer/source_checker.h"
@@ -70,6 +71,12 @@ class SinkOperator {
     const bool repeats = plan_.source == SinkPlan::Source::kPubSub && plan_.counts_attempts;
     bool is_done = false;
     for (int i = 0; i < (repeats ? kRepeatsMax : 1) && !is_done; ++i) is_done = RunSink({});
+    if (!is_done && plan_.starts_over() && plan_.has_visible_flaw()) {
+      world_.Trace("operator: corrects the file");
+      plan_.CorrectVisibleFlaws();
+      input_.WriteFile();
+      is_done = RunSink({});
+    }
     if (!is_done) {  // The operator follows the manual to get past the bad records.
       tasks_.AddSecret();
       plan_.policy = "dead-letter-file";
@@ -119,10 +126,13 @@ class SinkOperator {
     sink::MetricRegistry metrics;
     const auto sink = runner::MakeTaskSink(options, environment, &metrics, warn);
     if (!sink.ok()) return {sink.status()};
+    if (runner::ChecksInputFirst(options) && world_.sabotage != Sabotage::kSkipInputCheck) {
+      const Status checked = runner::CheckInputOfRun(options, warn, [](const auto&...) {});
+      if (!checked.ok()) return {checked};
+    }
     runner::Host host({.source = source.get(),
                        .sink = sink->get(),
                        .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
-
                        .job = "job",
                        .interval = std::chrono::milliseconds(world_.random.Pick(20, 1000, 10'000)),
                        .now = [this] { return world_.Monotonic(); },
@@ -203,7 +213,9 @@ struct SourceSimulation {
   static constexpr const char* kAbout = "Runs `sluice sink` in a deterministic simulation.";
 
   static std::map<std::string, Sabotage> Rules() {
-    return {{"hoard", Sabotage::kHoard}, {"skip-drain", Sabotage::kSkipDrain}};
+    return {{"hoard", Sabotage::kHoard},
+            {"skip-drain", Sabotage::kSkipDrain},
+            {"skip-input-check", Sabotage::kSkipInputCheck}};
   }
   static Report Run(std::uint64_t seed, const Options& options) {
     return SinkOperator(seed, options.sabotage, options.is_verbose).Run();

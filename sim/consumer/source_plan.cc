@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -21,6 +22,10 @@ std::string TextOf(std::size_t number, const PlannedRecord& record, std::size_t 
                      record.key.empty() ? "none" : record.key,
                      record.flaw == Flaw::kUnknownSecret ? "unknown" : "known",
                      record.flaw == Flaw::kRefused ? "refuse" : "", std::string(padding, 'x'));
+}
+
+bool HasVisibleFlaw(const PlannedRecord& record) {
+  return record.flaw == Flaw::kNotJson || record.flaw == Flaw::kLacksField;
 }
 
 template <typename Enum, typename... Names>
@@ -126,6 +131,17 @@ runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run, const 
   add_if(plan.is_exactly_once, "sink.delivery-guarantee", "exactly-once");
   add_if(plan.is_exactly_once, "sink.staged.verify-queue-retention", "false");
   return runner::ParseOptions(given).value();
+}
+
+bool SinkPlan::has_visible_flaw() const { return std::ranges::any_of(records, HasVisibleFlaw); }
+
+void SinkPlan::CorrectVisibleFlaws() {
+  for (std::size_t number = 0; number < records.size(); ++number) {
+    PlannedRecord& record = records[number];
+    if (!HasVisibleFlaw(record)) continue;
+    record.flaw = Flaw::kNone;
+    record.text = TextOf(number, record, 0);
+  }
 }
 
 std::string SinkPlan::ToString() const {

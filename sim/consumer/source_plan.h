@@ -42,6 +42,11 @@ struct SinkPlan {
   std::vector<PlannedRecord> records;
 
   [[nodiscard]] bool keeps_dead_letters() const { return policy.starts_with("dead-letter"); }
+  [[nodiscard]] bool starts_over() const { return source == Source::kFile && !has_checkpoints; }
+  /// Whether a record is bad in a way that the sink can see without the server.
+  [[nodiscard]] bool has_visible_flaw() const;
+  /// Corrects those records.
+  void CorrectVisibleFlaws();
   [[nodiscard]] std::string ToString() const;
 };
 

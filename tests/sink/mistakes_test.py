@@ -159,6 +159,24 @@ class Requests(SinkTest):
 
 
 class Files(SinkTest):
+    def test_without_checkpoints_a_file_with_bad_rows_creates_nothing(self):
+        output = self.sink("--from", self.write("a.csv", "id,amount\n1,10\n2,1,50\n3,30\n4\n"), code=1)
+        self.assertRegex(output, r"a.csv:3 would fail: .*\n.*a.csv:5 would fail: .*\n.* 2 of 4 records would fail")
+        self.assertIn("no task was created", self.sink("--from", self.write("a.json", '[{"id":1},{"i'), code=1))
+        self.assertEqual(self.tasks("q"), [])
+
+    def test_a_file_on_standard_input_is_checked_and_then_sent(self):
+        with open(self.folder / self.write("a.json", lines(records(3))), "rb", buffering=0) as file:
+            file.readline()
+            subprocess.run([self.binary, "sink", "--from", "-", "--queue", "q", "--http.url", NOWHERE], stdin=file,
+                           env=self.environment, timeout=4 * SOON, check=True)
+        self.assertEqual(self.bodies("q"), records(2, 1))
+
+    def test_a_run_that_the_server_ends_says_what_a_new_one_would_repeat(self):
+        text = lines([*records(2), json.dumps({"id": "x" * (2 << 20)})])
+        output = self.sink("--from", self.write("a.json", text), "--sink.in-flight.max-tasks", "1", code=1)
+        self.assertRegex(output, r"a new run would create tasks again for the records before \S*a.json:3")
+
     def test_a_stray_quote_does_not_swallow_rows(self):
         self.assertIn("a.tsv:2: a quote", self.resume("a.tsv", 'id\tname\n1\t"Big\n2\tLamp\n3\t15"\n', code=1))
         self.resume("a.tsv", 'id\tname\n1\t"two\nlines"\n')

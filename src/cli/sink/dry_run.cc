@@ -13,7 +13,6 @@
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <utility>
 #include <vector>
 
 #include "base/counted.h"
@@ -24,6 +23,7 @@
 #include "cli/common/terminal.h"
 #include "listener/bound_sockets.h"
 #include "runner/dry_checks.h"
+#include "runner/input_check.h"
 #include "runner/make_source.h"
 #include "runner/record_mapper.h"
 #include "runner/template_checks.h"
@@ -33,7 +33,6 @@ namespace sluice::cli {
 namespace {
 
 constexpr std::uint64_t kPreviewedRequestsMax = 5;
-constexpr std::uint64_t kPreviewedFailuresMax = 20;
 
 Status CheckOnlyFiles(const runner::RunnerOptions& options) {
   const auto refusal = [](std::string_view source, std::string_view reason) {
@@ -135,30 +134,24 @@ StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options) {
   SLUICE_RETURN_IF_ERROR(CheckListenAddress(options.listen));
   SLUICE_ASSIGN_OR_RETURN(const auto source, runner::MakeSource(options, WarnOfDryRun, nullptr));
 
-  std::uint64_t mapped = 0;
-  std::uint64_t failed = 0;
-  while (true) {
-    runner::Record record;
-    SLUICE_ASSIGN_OR_RETURN(const auto outcome, source->Next(absl::Seconds(1), &record));
-    if (outcome == runner::RecordSource::Outcome::kEnd) break;
-    if (outcome == runner::RecordSource::Outcome::kNotYet) continue;
-    const std::string place = record.place;
-    const auto preview = rehearsal->Try(std::move(record));
-    if (preview.ok()) {
-      if (++mapped <= kPreviewedRequestsMax) PrintPreview(place, options.mapping, *preview);
-    } else if (++failed <= kPreviewedFailuresMax) {
-      WarnOfDryRun(fmt::format("{} would fail: {}", place, Message(preview.status())));
-    }
-  }
-  if (failed > 0 && mapped == 0 && UsesMessageFields(rehearsal->mapper())) {
+  const auto preview = [&options](const runner::CheckedInput& so_far, std::string_view place,
+                                  const runner::RecordTask* task) {
+    if (task != nullptr && so_far.records - so_far.failed <= kPreviewedRequestsMax)
+      PrintPreview(place, options.mapping, *task);
+  };
+  SLUICE_ASSIGN_OR_RETURN(const runner::CheckedInput checked,
+                          runner::CheckRecords(*source, *rehearsal, WarnOfDryRun, preview));
+  const std::uint64_t failed = checked.failed;
+  if (failed > 0 && failed == checked.records && UsesMessageFields(rehearsal->mapper())) {
     WarnOfDryRun(
         R"(give each sample its @message fields, as in {"@message": {"id": "1"}, "order": 7})");
   }
-  WarnOfDryRun(fmt::format("dry run: {} read, {} would fail{}; no task was created",
-                           Counted(mapped + failed, "record"), failed,
-                           failed > kPreviewedFailuresMax
-                               ? fmt::format(" (the first {} are listed)", kPreviewedFailuresMax)
-                               : ""));
+  WarnOfDryRun(
+      fmt::format("dry run: {} read, {} would fail{}; no task was created",
+                  Counted(checked.records, "record"), failed,
+                  failed > runner::kListedFailuresMax
+                      ? fmt::format(" (the first {} are listed)", runner::kListedFailuresMax)
+                      : ""));
   return failed == 0 ? ExitCode::kOk : ExitCode::kFailure;
 }
 
