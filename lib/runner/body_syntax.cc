@@ -2,8 +2,10 @@
 #include "runner/body_syntax.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
 
 #include <algorithm>
+#include <cstdint>
 
 #include "base/text.h"
 #include "base/text_encoding.h"
@@ -149,8 +151,21 @@ bool FitsXmlComment(std::string_view text, std::string_view body) {
   return !HasText(text, "--") && !text.ends_with('-') && !(follows_hyphen && text.starts_with('-'));
 }
 
-Status AppendXmlField(FieldPlace place, std::string_view field, std::string_view text,
-                      std::string* body) {
+/// Whether `text` has the parameter `name`, and with another value than UTF-8.
+bool NamesOtherEncoding(std::string_view text, std::string_view name) {
+  return HasText(text, name) && !HasText(text, "utf-8") && !HasText(text, "utf8");
+}
+
+BodySyntax XmlSyntaxOf(std::string_view content_type, const std::string& sample) {
+  const std::string declaration = absl::AsciiStrToLower(sample.substr(0, sample.find('>')));
+  const bool is_declared =
+      HasText(declaration, "<?xml ") && NamesOtherEncoding(declaration, "encoding");
+  return is_declared || NamesOtherEncoding(content_type, "charset") ? BodySyntax::kXmlInAscii
+                                                                    : BodySyntax::kXml;
+}
+
+Status AppendXmlField(bool is_ascii, FieldPlace place, std::string_view field,
+                      std::string_view text, std::string* body) {
   if (!HasOnlyXmlCharacters(text)) {
     return InvalidArgument("the record's field \"{}\" has a character that XML does not allow",
                            field);
@@ -168,12 +183,21 @@ Status AppendXmlField(FieldPlace place, std::string_view field, std::string_view
         field);
   }
   const bool has_escapes = place != FieldPlace::kXmlName && place != FieldPlace::kXmlComment;
-  for (const char c : text) {
-    const std::string_view escape = has_escapes ? XmlEscape(place, c, *body) : "";
-    if (escape.empty()) {
-      body->push_back(c);
-    } else {
+  for (std::size_t length = 0; !text.empty(); text.remove_prefix(length)) {
+    length = is_ascii ? Utf8Length(text) : 1;
+    const std::string_view escape = has_escapes ? XmlEscape(place, text.front(), *body) : "";
+    if (!escape.empty()) {
       body->append(escape);
+    } else if (length == 1) {
+      body->push_back(text.front());
+    } else if (has_escapes) {
+      const std::string reference = fmt::format("&#{};", std::uint32_t{CodePoint(text)});
+      body->append(place == FieldPlace::kXmlCdata ? "]]>" + reference + "<![CDATA[" : reference);
+    } else {
+      return InvalidArgument(
+          "the record's field \"{}\" is not ASCII, which an XML name or comment must be unless the "
+          "body's encoding is UTF-8",
+          field);
     }
   }
   return {};
@@ -209,9 +233,11 @@ void AppendInJsonString(std::string_view text, std::string* body) {
 
 }  // namespace
 
-BodySyntax SyntaxOf(std::string_view media_type, const std::string& sample) {
+BodySyntax SyntaxOf(std::string_view content_type, const std::string& sample) {
+  const std::string_view media_type = Trimmed(content_type.substr(0, content_type.find(';')));
   if (media_type == kFormContentType) return BodySyntax::kForm;
-  if (media_type.ends_with("/xml") || media_type.ends_with("+xml")) return BodySyntax::kXml;
+  if (media_type.ends_with("/xml") || media_type.ends_with("+xml"))
+    return XmlSyntaxOf(content_type, sample);
   if (!media_type.empty() && !HasText(media_type, "json")) return BodySyntax::kText;
   if (media_type.empty()) {
     if (!IsJsonOrJsonLines(sample)) return BodySyntax::kText;
@@ -238,19 +264,26 @@ std::vector<FieldPlace> FindPlaces(BodySyntax syntax, Literals literals) {
     case BodySyntax::kForm:
       return FindFormPlaces(literals);
     case BodySyntax::kXml:
+    case BodySyntax::kXmlInAscii:
       return FindXmlPlaces(literals);
   }
   return std::vector(literals.size() - 1, FieldPlace::kText);
 }
 
-Status AppendField(FieldPlace place, std::string_view field, std::string_view text,
-                   std::string* body) {
+Status AppendField(BodySyntax syntax, FieldPlace place, std::string_view field,
+                   std::string_view text, std::string* body) {
   using enum FieldPlace;
   switch (place) {
     case kText:
+      body->append(text);
+      return {};
     case kJsonValue:
     case kJsonValueInLine:
     case kJsonLines:
+      // Spreadsheets write TRUE, and Python writes True.
+      for (const char* const boolean : {"true", "false"}) {
+        if (absl::EqualsIgnoreCase({text.data(), text.size()}, boolean)) text = boolean;
+      }
       body->append(text);
       return {};
     case kJsonString:
@@ -262,7 +295,7 @@ Status AppendField(FieldPlace place, std::string_view field, std::string_view te
       AppendPercentEncoded(text, place == kFormValue ? kFormValueMarks : kFormNameMarks, body);
       return {};
     default:
-      return AppendXmlField(place, field, text, body);
+      return AppendXmlField(syntax == BodySyntax::kXmlInAscii, place, field, text, body);
   }
 }
 

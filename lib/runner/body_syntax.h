@@ -25,10 +25,11 @@ enum class BodySyntax : unsigned char {
   kJsonLines,
   kForm,
   kXml,
+  kXmlInAscii,  // its receiver does not expect UTF-8
 };
 
-/// `media_type` is in lower case, or empty. `sample` is the template with `1` for each field.
-[[nodiscard]] BodySyntax SyntaxOf(std::string_view media_type, const std::string& sample);
+/// `content_type` is in lower case, or empty. `sample` is the template with `1` for each field.
+[[nodiscard]] BodySyntax SyntaxOf(std::string_view content_type, const std::string& sample);
 
 enum class FieldPlace : unsigned char {
   kText,  // also a field that is a whole form or XML document
@@ -54,8 +55,8 @@ enum class FieldPlace : unsigned char {
 
 /// Appends `text`, the value of `field`, to the part of the body that precedes it. Fails if the
 /// place has no way to express that text.
-Status AppendField(FieldPlace place, std::string_view field, std::string_view text,
-                   std::string* body);
+Status AppendField(BodySyntax syntax, FieldPlace place, std::string_view field,
+                   std::string_view text, std::string* body);
 
 [[nodiscard]] inline bool IsJsonValue(FieldPlace place) {
   return place == FieldPlace::kJsonValue || place == FieldPlace::kJsonValueInLine ||

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "runner/json_text.h"
 #include "runner/record_mapper.h"
 
 // The exact bytes for each place of a field. tests/sink/bodies_test.py gives random bodies to real
@@ -43,6 +44,31 @@ TEST(BodySyntax, ABareFieldOfJsonIsExactlyOneValue) {
   }
   EXPECT_THAT(BodyOf(kJson, "${v}", "text"), NamesTheField());
   EXPECT_THAT(BodyOf(kJson, "[${v}]", "1,2"), NamesTheField());
+}
+
+TEST(BodySyntax, ABooleanMayBeWrittenAsInASpreadsheet) {
+  EXPECT_EQ(BodyOf(kJson, R"([${v},"${v}",${v|json}])", "TRUE"), R"([true,"TRUE","TRUE"])");
+  EXPECT_EQ(BodyOf(kJson, "[${v}]", "False"), "[false]");
+}
+
+TEST(BodySyntax, OnlyJsonCanHoldHalfAnEmoji) {
+  EXPECT_EQ(BodyOf(kJson, "[${v}]", R"({"a":"\ud83c","b":1e999})"),
+            R"([{"a":"\ud83c","b":1e999}])");
+  const nlohmann::json half = *ParseJson(R"("a\ud83c")");
+  EXPECT_EQ(BodyOf(kJson, R"(["${v}",${v|json}])", half), R"(["a\ud83c","a\ud83c"])");
+  for (const char* type : {kForm, kXml, "text/plain"})
+    EXPECT_THAT(BodyOf(type, "<a>=${v}</a>", half), HasSubstr("half of a character")) << type;
+}
+
+TEST(BodySyntax, XmlInAnotherEncodingGetsReferences) {
+  const std::string latin = R"(<?xml version="1.0" encoding="ISO-8859-1"?>)";
+  EXPECT_EQ(BodyOf(kXml, latin + "<a b='${v}'><![CDATA[${v}]]></a>", "ü"),
+            latin + "<a b='&#252;'><![CDATA[]]>&#252;<![CDATA[]]></a>");
+  EXPECT_EQ(BodyOf("text/xml; Charset=windows-1252", "<a>${v}</a>", "&😀"),
+            "<a>&amp;&#128512;</a>");
+  EXPECT_THAT(BodyOf(kXml, latin + "<${v}/>", "ü"), NamesTheField());
+  const std::string utf8 = R"(<?xml version="1.0" encoding="UTF-8"?>)";
+  EXPECT_EQ(BodyOf("text/xml; charset=UTF-8", utf8 + "<a>${v}</a>", "ü"), utf8 + "<a>ü</a>");
 }
 
 TEST(BodySyntax, WithoutATypeBracketsMayBeText) {

@@ -11,6 +11,8 @@
 namespace sluice::runner {
 namespace {
 
+// A message can have 10 MB, of which its attributes need less than the rest.
+constexpr std::size_t kPublishedTaskBytesMax = 9'500'000;
 constexpr Duration kTopicCheckInterval = absl::Seconds(1);
 
 std::string MessageOf(const FailedRecord& failed) {
@@ -137,9 +139,11 @@ Status FailedRecords::Store() {
   }
   for (const FailedRecord& failed : storing_) {
     current_ = &failed.record;
-    // A message has room for either the task or the row.
-    const RecordMapper::Task* const task =
-        failed.task && !(is_topic_ && is_table_) ? &*failed.task : nullptr;
+    // A message has room for either the task or the record, and encoding can make a task too large.
+    const bool has_task =
+        failed.task &&
+        (!is_topic_ || (!is_table_ && failed.task->ByteSizeLong() <= kPublishedTaskBytesMax));
+    const RecordMapper::Task* const task = has_task ? &*failed.task : nullptr;
     SLUICE_RETURN_IF_ERROR(letters_->Offer({queue_, task, MessageOf(failed), failed.cause}));
   }
   return letters_->Flush();

@@ -37,7 +37,9 @@ Status AppendMember(std::string_view name, const Json& value, std::string* out) 
         "field \"{}\" has an object or a nested array",
         name);
   }
+  if (HasHalfCharacter(name)) return InvalidArgument("the name of a field has half of a character");
   if (value.is_string()) {
+    if (HasHalfCharacter(value.get_ref<const std::string&>())) return HalfCharacterIn(name);
     AppendPair(name, value.get_ref<const std::string&>(), out);
   } else {
     AppendPair(name, DumpJson(value), out);

@@ -10,7 +10,10 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "sluice/status.h"
 
 namespace sluice::runner {
 
@@ -19,10 +22,15 @@ inline constexpr std::size_t kJsonDepthMax = 1000;
 
 /// Returns nothing if `text` is not JSON or is nested too deeply. Numbers other than 64-bit
 /// integers become `binary` values with their text: as doubles, 10.10 would lose a digit and long
-/// ids could become equal.
+/// ids could become equal. Half of a surrogate pair becomes three bytes that are not valid UTF-8.
 /// Unless `names` is null, it receives the keys of the outermost object in their order.
 [[nodiscard]] std::optional<nlohmann::json> ParseJson(const std::string& text,
                                                       std::vector<std::string>* names = nullptr);
+
+/// Whether a string of ParseJson has half of a surrogate pair. Only DumpJson can write it.
+[[nodiscard]] bool HasHalfCharacter(std::string_view text);
+/// The error for such a string in any other place.
+[[nodiscard]] Status HalfCharacterIn(std::string_view field);
 
 /// Serializes a value of ParseJson. Numbers keep their original text.
 [[nodiscard]] std::string DumpJson(const nlohmann::json& value);

@@ -3,10 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <string_view>
 #include <vector>
+#include "absl/strings/str_replace.h"
 #include "base/testing/rounds.h"
 
 namespace sluice::runner {
@@ -18,6 +20,13 @@ const std::vector<std::string> kTexts = {
     R"( [ 1E5 , "\udc00\ud800\t" , -0.0 ] )",
 };
 
+/// The library refuses halves of surrogate pairs and large exponents, so it gets neither.
+bool IsJsonByGrammar(const std::string& text) {
+  std::string tame = absl::StrReplaceAll(text, {{"\\ud", "\\u0"}, {"\\uD", "\\u0"}});
+  std::ranges::replace_if(tame, [](char c) { return c >= '2' && c <= '9'; }, '1');
+  return nlohmann::json::accept(absl::StrReplaceAll(tame, {{"e1", "e0"}, {"E1", "E0"}}));
+}
+
 TEST(IsJson, LongNumbersAreJsonAndKeepTheirDigits) {
   const std::string numbers = R"({"n":340282366920938463463374607431768211004,"m":-1.50})";
   EXPECT_TRUE(IsJson(numbers));
@@ -28,6 +37,19 @@ TEST(IsJson, LongNumbersAreJsonAndKeepTheirDigits) {
   const std::string nested = R"({"a":[10.10,{"b":1e3}],"c":"\u0001 x","d":{},"e":[]})";
   EXPECT_EQ(DumpJson(*ParseJson(nested)), nested);
   EXPECT_FALSE(IsJson(""));
+}
+
+TEST(IsJson, WhatOnlyTheGrammarAllowsKeepsItsText) {
+  for (const std::string text :
+       {R"({"a":"é\ud83c","b\udc00":[1e999,-7,0.10,"\udc00\ud800\"\\ud800"],"c":true})",
+        "-1E+400"}) {
+    ASSERT_TRUE(IsJson(text)) << text;
+    EXPECT_EQ(DumpJson(*ParseJson(text)), text);
+  }
+  EXPECT_EQ(DumpJson(*ParseJson(R"("\ud83c\ud83d\ude00")")), R"("\ud83c😀")");
+  for (const char* text :
+       {"[1e999,007]", "1e999-5", "{1e999:1}", R"("\ud83c)", R"("\ud83c\")", R"("\ud83c\x")"})
+    EXPECT_FALSE(IsJson(text)) << text;
 }
 
 TEST(IsJson, RefusesTextWithAZeroByte) {
@@ -62,7 +84,7 @@ TEST(IsJson, AgreesWithParseJsonOnDamagedTexts) {
       }
     }
     const bool is_json = ParseJson(text).has_value();
-    ASSERT_EQ(is_json, nlohmann::json::accept(text)) << text;
+    ASSERT_EQ(is_json, IsJsonByGrammar(text)) << text;
     ASSERT_EQ(IsJson(text), is_json) << text;
     accepted += is_json ? 1 : 0;
   }

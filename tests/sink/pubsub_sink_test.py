@@ -197,6 +197,18 @@ class PubsubSinkTest(SinkFixture):
         self.assertEqual(letter.message.data, b"x" * 256)
         self.assertEqual(letter.message.attributes["dlq-is-cut"], "true")
 
+    def test_a_task_that_is_too_large_for_a_letter_leaves_its_record(self):
+        self.new_pair()
+        source, record = pathlib.Path(self.folder, "in"), '{"text":"' + "&" * 2_200_000 + '"}'
+        source.write_text('{"text":"small"}\n' + record + "\n")
+        code, output = sink.run_sink(
+            self.BINARY, "--from", str(source), "--endpoint", self.server.address, "--queue", self.queue, "--http.url",
+            "http://127.0.0.1:9/", "--body.format", "template", "--body.template", "<a>${text}</a>",
+            "--http.headers.Content-Type", "text/xml", "--on-failure", "dead-letter-topic", "--dead-letter-topic", self.topic)
+        self.assertEqual(code, 0, output)
+        letter, = self.pull_until(1)
+        self.assertTrue((letter.message.attributes["dlq-payload"], letter.message.data) == ("record", record.encode()))
+
     def test_a_topic_that_does_not_exist_fails_the_run(self):
         source = pathlib.Path(self.folder, "in")
         source.write_text("broken\n")
