@@ -142,6 +142,8 @@ StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
         "the connection was closed after the request was sent, so it may have taken effect");
   }
   if (code == CURLE_WRITE_ERROR) return absl::ResourceExhaustedError("the response is too large");
+  if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
+    return absl::UnimplementedError("the response is not HTTP/1.1");
   if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
     return absl::UnknownError(

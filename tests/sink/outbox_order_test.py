@@ -250,6 +250,15 @@ class ColumnTest(OrderedCase):
         self.await_rows(0)
         self.assertEqual(sink.bodies(self.api, plain), collections.Counter(numbers(1, 50)))
 
+    def test_a_table_without_order_does_not_wait_for_ever_if_only_that_question_fails(self) -> None:
+        self.insert(1, 20)
+        plain = sink.paused_queue(self.api, "unasked")
+        sink.add_fault(self.server, method="GetQueue", resource=plain, when="before_commit", action="fail")
+        self.start({**QUICK, "queue": plain})
+        self.await_rows(0)
+        self.assertRegex(self.log(), r"(?s)GetQueue has not told .* sending the rows in any order")
+        self.assertEqual(sink.bodies(self.api, plain), collections.Counter(numbers(1, 20)))
+
 
 class RandomTest(OrderedCase):
     """Three sinks send the rows of a few customers. `expected` has the bodies of each customer, in the order of their rows."""

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An HTTP proxy that tunnels CONNECT requests, to loopback ports only."""
+"""Proxies, to loopback ports only."""
 
 import http.server
 import select
 import socket
+import socketserver
 import threading
 
 
 class TunnelProxy:
-    """`tunnels` has the `HOST:PORT` of each request."""
+    """An HTTP proxy that tunnels CONNECT requests. `tunnels` has the `HOST:PORT` of each request."""
 
     def __init__(self):
         self.tunnels = []
@@ -35,6 +36,31 @@ class TunnelProxy:
     def close(self):
         self._server.shutdown()
         self._server.server_close()
+
+
+class GrpcOnlyProxy(socketserver.ThreadingTCPServer):
+    """Passes gRPC to `port`. Each other connection gets the next of `responses` instead, while there are any."""
+
+    daemon_threads = True
+
+    def __init__(self, port, responses):
+        super().__init__(("127.0.0.1", 0), None)
+        self.address = f"127.0.0.1:{self.server_address[1]}"
+        self._port, self._responses = port, iter(responses)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, client_address):
+        first = request.recv(65536)
+        if not first.startswith(b"PRI") and (response := next(self._responses, None)) is not None:
+            request.sendall(response)
+            return
+        with socket.create_connection(("127.0.0.1", self._port)) as target:
+            target.sendall(first)
+            _relay(request, target)
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
 
 
 def _relay(one, other):

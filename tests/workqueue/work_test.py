@@ -4,6 +4,7 @@
 import datetime
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -65,6 +66,14 @@ class WorkTest(unittest.TestCase):
         terminal = Terminal([BINARY, "work", "run", "--store", str(self.store), *arguments], **options)
         self.addCleanup(terminal.close)
         return terminal
+
+    def test_the_last_metrics_describe_the_end_of_the_run(self):
+        for end in "--until-empty", "--max=3":
+            self.work("enqueue", "a", "b", f"bad{end}")
+            metrics = self.folder / "work.prom"
+            self.work("run", end, "--metrics-file", str(metrics), "--", "sh", "-c", 'case $0 in bad*) exit 65; esac')
+            gauges = re.findall(r"(?m)^workqueue_(queued|in_progress|dead_lettered)_keys\b.* (\d+)$", metrics.read_text())
+            self.assertEqual(dict(gauges), {"queued": "0", "in_progress": "0", "dead_lettered": "1" if end == "--until-empty" else "2"})
 
     def test_keys_run_once_by_priority_and_age(self):
         for key in ("c", "a", "b", "a"):  # keys of one command may be of the same age

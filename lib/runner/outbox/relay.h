@@ -118,6 +118,7 @@ class OutboxRelay {
   std::unique_ptr<FailedRecords> failed_rows_;  // null with the policy `fail`
   std::unique_ptr<RecordWriter> writer_;
   std::function<StatusOr<bool>()> read_order_;  // of the queue
+  std::function<bool()> do_creates_work_;
 
   env::MonotonicTime now_;  // of the current turn of the loop
   KnownRows known_;

@@ -11,6 +11,9 @@ namespace {
 
 // The database frees the rows of a frozen run after five seconds.
 constexpr std::chrono::seconds kBusyRowPatience{10};
+// One check is not enough, because an outage may have ended just before it.
+constexpr int kCreateChecks = 2;
+constexpr std::chrono::seconds kCreateCheckInterval{10};
 
 Status TableHasNoOrder(const OutboxTable& table, std::string_view queue) {
   std::string column = "seq";
@@ -47,10 +50,27 @@ Status RowOrder::Adopt(const OutboxTable& table) {
   return {};
 }
 
+bool RowOrder::waits_for_answer() const {
+  return !is_known() && !has_column_ && checks_passed_ < kCreateChecks;
+}
+
+void RowOrder::ReviewWait(absl::FunctionRef<bool()> do_creates_work, env::MonotonicTime now) {
+  if (!waits_for_answer() || now < check_at_ || !std::exchange(has_held_row_, false)) return;
+  check_at_ = now + kCreateCheckInterval;
+  checks_passed_ = do_creates_work() ? checks_passed_ + 1 : 0;
+  if (waits_for_answer()) return;
+  warn_(fmt::format(
+      "warning: creates work, but GetQueue of v2beta3 does not tell whether {} is ordered; sending "
+      "the rows in any order",
+      queue_));
+}
+
 Status RowOrder::CheckMaySend(env::MonotonicTime now) {
-  if (is_known() || has_column_) return {};
+  if (!waits_for_answer()) return {};
   if (const sink::Failure failure(answer_.status()); failure.transient()) {
-    warnings_.Add(fmt::format("a task could not be created: {}; retrying", failure.ToString()),
+    has_held_row_ = true;
+    warnings_.Add(fmt::format("GetQueue has not told whether the queue is ordered: {}; retrying",
+                              failure.ToString()),
                   now);
   }
   return answer_.status();

@@ -138,6 +138,8 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   fetch.certificate_key_file = identity.certificate_key_file;
   StatusOr<RawResponse> response = server::Fetch(fetch);
   if (response.ok()) return response;
+  if (absl::IsUnimplemented(response.status()))
+    return NotSluice(request.server, Message(response.status()));
   return Unavailable(
       "no response from a server at {}: {}{}", request.server, Message(response.status()),
       absl::IsUnavailable(response.status())
@@ -157,6 +159,9 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const RawResponse response, CallAdminRaw(request));
   Json json = ParseBoundedJson<Json>(response.body);
   if (response.http_status == 413 && !IsErrorOfServer(json)) return TooLargeForProxy(request);
+  // A proxy responds with one of these while the server behind it is down or busy.
+  const bool is_outage =
+      response.http_status == 429 || (response.http_status >= 502 && response.http_status <= 504);
   if (!json.is_object()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string server, BaseUrl(request.server));
     if (response.http_status == 200)
@@ -167,14 +172,13 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
           "{} refuses plain HTTP; if it is a sluice server with TLS, use https://{}",
           request.server, server.substr(kPlainHttp.size()));
     }
-    // A proxy responds with one of these while the server behind it is down.
-    const bool is_outage = response.http_status >= 502 && response.http_status <= 504;
     return Status(is_outage ? absl::StatusCode::kUnavailable : absl::StatusCode::kInternal,
                   fmt::format("{} returned HTTP {} without JSON; is it a sluice server?",
                               request.server, response.http_status));
   }
   if (response.http_status == 200) return json;
   if (response.http_status == 401) return CredentialsRefused(request.server);
+  if (is_outage && !IsErrorOfServer(json)) return Unavailable("HTTP {}", response.http_status);
   const Json error = json.value("error", Json::object());
   if (!error.is_object() || !error.value("status", Json("")).is_string() ||
       !error.value("message", Json("")).is_string()) {

@@ -24,6 +24,11 @@ static bool IsBlockedByOldLeases(const responses::Subscription& subscription) {
          });
 }
 
+static bool IsPassing(const Status& error) {
+  return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) ||
+         absl::IsResourceExhausted(error);
+}
+
 Backlog BacklogOf(const responses::Subscription& subscription) {
   Backlog backlog{.messages = subscription.backlog,
                   .has_leased = subscription.leased > 0,
@@ -63,6 +68,8 @@ bool BacklogWait::Ask(const std::stop_token& stop) {
   server::CloseKeptConnection();
   if (found.ok()) backlog_ = BacklogOf(*found);
   is_refused_ = absl::IsPermissionDenied(found.status()) || absl::IsUnauthenticated(found.status());
+  unanswered_ = IsPassing(found.status()) ? found.status() : Status();
+  if (unanswered_.ok()) asks_until_.reset();
   return found.ok();
 }
 
@@ -72,7 +79,20 @@ bool BacklogWait::IsReportedEmpty(const std::stop_token& stop) {
 
 bool BacklogWait::ShouldWait(const std::stop_token& stop) {
   Ask(stop);
-  return stop.stop_requested() || ShouldWaitFor(backlog_, env::SteadyClock().Now());
+  if (stop.stop_requested()) return true;
+  const env::MonotonicTime now = env::SteadyClock().Now();
+  if (unanswered_.ok()) return ShouldWaitFor(backlog_, now);
+  if (!asks_until_) {
+    asks_until_ = env::After(now, lease_);
+    PrintError("cannot tell yet whether messages are left: {}; retrying", Message(unanswered_));
+  }
+  return now < *asks_until_;
+}
+
+Status BacklogWait::CheckAnswered() const {
+  if (unanswered_.ok()) return {};
+  return Unavailable("cannot tell whether messages are left, because GET {} keeps failing: {}",
+                     request_->path, Message(unanswered_));
 }
 
 bool BacklogWait::ShouldWaitFor(const Backlog& backlog, env::MonotonicTime now) {

@@ -6,8 +6,9 @@
 // for a retry, and those behind them in an ordering key. Pub/Sub's API has no call for the size of
 // a backlog, so we ask Sluice's admin API.
 //
-// Threading: one thread. Failure: if the server never answers, because the caller lacks the
-// permission or the server is not Sluice, the subscription counts as empty.
+// Threading: one thread. Failure: if the server refuses the question, because the caller lacks the
+// permission or the server is not Sluice, the subscription counts as empty. After a transient
+// error, the run asks again for the length of one lease, and then fails.
 
 #include <cstdint>
 #include <optional>
@@ -19,6 +20,7 @@
 #include "responses/messages.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/gcp/service_address.h"
+#include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::cli {
@@ -43,9 +45,11 @@ class BacklogWait {
   /// `lease` is the length of the run's own leases.
   BacklogWait(const gcp::ServiceOptions& service, std::string_view subscription, Duration lease);
 
-  /// Asks the server. If that fails, its previous answer still applies. After a stop request, the
-  /// result is true, because the subscription is then not known to be empty.
+  /// Asks the server. After a stop request, the result is true, because the subscription is then
+  /// not known to be empty. Once the result is false, call CheckAnswered.
   [[nodiscard]] bool ShouldWait(const std::stop_token& stop);
+  /// Errors: UNAVAILABLE if the last question has failed with a transient error.
+  Status CheckAnswered() const;
 
   /// Asks the server, and returns true only if it answers that the backlog is empty. It does not
   /// ask again once the server has refused the caller, because each refusal is logged there.
@@ -68,6 +72,8 @@ class BacklogWait {
   std::optional<AdminRequest> request_;  // unset at Google
   Backlog backlog_;
   bool is_refused_ = false;
+  Status unanswered_;  // the error of the last question, if it was transient
+  std::optional<env::MonotonicTime> asks_until_;
   std::optional<env::MonotonicTime> end_;
 };
 

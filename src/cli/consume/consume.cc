@@ -358,15 +358,16 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const Duration idle, IdleTime(broker->is_google()));
   RunReport report;
   bool is_empty = false;
-  const Status status = RunConsumer({.broker = std::move(broker),
-                                     .server = url,
-                                     .subscription = subscription,
-                                     .program = std::move(program),
-                                     .later = later,
-                                     .idle = idle,
-                                     .backlog = &backlog,
-                                     .settings = std::move(settings)},
-                                    signals.stop_token(), &report, &is_empty);
+  Status status = RunConsumer({.broker = std::move(broker),
+                               .server = url,
+                               .subscription = subscription,
+                               .program = std::move(program),
+                               .later = later,
+                               .idle = idle,
+                               .backlog = &backlog,
+                               .settings = std::move(settings)},
+                              signals.stop_token(), &report, &is_empty);
+  if (is_empty) status.Update(backlog.CheckAnswered());
   report.Finish(!status.ok()               ? "failed"
                 : signals.stop_requested() ? "stopped"
                                            : "finished",
