@@ -16,16 +16,17 @@ sluice_test_code(sluice_source_sim)
 sluice_simulation(consumer 500 600)
 sluice_simulation(source 500 600)
 
-foreach(run "hoard;although the options are wrong" "skip-drain;has lost attempts")
+foreach(run "hoard;although the options are wrong" "skip-drain;has lost attempts" "skip-input-check;has created tasks")
   list(POP_FRONT run rule failure)
-  add_test(NAME source_simulation_notices_${rule} COMMAND sluice_source_sim --seeds 500 --sabotage ${rule})
+  add_test(NAME source_simulation_notices_${rule} COMMAND sluice_source_sim --seeds 1500 --sabotage ${rule})
   set_tests_properties(source_simulation_notices_${rule} PROPERTIES
     TIMEOUT 600 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
 endforeach()
 
 # Each rule must be noticed by the check that is meant for it.
 foreach(run "hoard;has lost attempts" "skip-drain;has lost attempts" "no-dead-letter-subscription;is lost"
-    "ignore-key;overtakes" "ignore-expiry;runs (without a lease|after its acknowledgement)")
+    "ignore-key;overtakes" "ignore-expiry;runs (without a lease|after its acknowledgement)"
+    "hold-backoff;is leased during its backoff")
   list(POP_FRONT run rule failure)
   add_test(NAME consumer_simulation_notices_${rule} COMMAND sluice_consumer_sim --seeds 500 --sabotage ${rule})
   set_tests_properties(consumer_simulation_notices_${rule} PROPERTIES

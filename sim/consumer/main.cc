@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -35,8 +36,8 @@ Scenario MakeScenarioWithOutage(Random& random) {
   return scenario;
 }
 
-/// Publishes the messages of a scenario, and restarts and disturbs its consumers until the
-/// subscription is empty.
+/// Publishes the messages of a scenario, restarts and disturbs its consumers, and retries or
+/// removes failed messages, until the subscription is empty.
 class Operator {
  public:
   Operator(std::uint64_t seed, Sabotage sabotage, bool is_verbose)
@@ -46,6 +47,9 @@ class Operator {
     world_.Trace("{}", scenario_.ToString());
     // Consumers with enough permissions add the dead letter topic and the policy.
     service_.CreateResources(/*has_dead_letters=*/scenario_.is_restricted);
+    // A paused consumer keeps its failed messages, and a fault can repeat a run.
+    if (scenario_.offers_nack_delays && !scenario_.has_circuit_breaker && scenario_.faults == 0)
+      checker_.set_on_backoff(std::bind_front(&Operator::PlanChange, this));
     for (int i = 0; i < scenario_.consumers; ++i) Start();
     for (std::size_t i = 0; i < scenario_.messages.size(); ++i) {
       world_.At(World::kStart + scenario_.messages[i].published_after,
@@ -65,6 +69,8 @@ class Operator {
 
  private:
   static constexpr Duration kStep = absl::Seconds(20);
+  /// By then, a failure has reached the service.
+  static constexpr Duration kNackTimeMax = absl::Seconds(5);
   static constexpr Duration kRunMax = absl::Hours(24);
 
   Time SomeTime() { return World::kStart + world_.random.UpTo(scenario_.period); }
@@ -93,6 +99,14 @@ class Operator {
       return Start();
     }
     process->Stop([this] { Start(); });
+  }
+
+  void PlanChange(std::size_t message, Duration backoff) {
+    using enum Service::Change;
+    if (backoff < 2 * kNackTimeMax || world_.random.OneIn(2)) return;
+    world_.At(world_.now() + kNackTimeMax + world_.random.UpTo(backoff / 4), [this, message] {
+      if (!has_ended_) checker_.Operate(message, world_.random.Pick(kRetry, kSetAside, kDelete));
+    });
   }
 
   void Disturb() {
@@ -147,7 +161,8 @@ struct ConsumerSimulation {
             {"skip-drain", Sabotage::kSkipDrain},
             {"no-dead-letter-subscription", Sabotage::kNoDeadLetterSubscription},
             {"ignore-key", Sabotage::kIgnoreKey},
-            {"ignore-expiry", Sabotage::kIgnoreExpiry}};
+            {"ignore-expiry", Sabotage::kIgnoreExpiry},
+            {"hold-backoff", Sabotage::kHoldBackoff}};
   }
   static Report Run(std::uint64_t seed, const Options& options) {
     return Operator(seed, options.sabotage, options.is_verbose).Run();

@@ -97,6 +97,8 @@ struct Variant {
 
 constexpr Variant kVariants[] = {
     {"Plain", [](Scenario&) {}},
+    {"NackDelays", [](Scenario& s) { s.offers_nack_delays = true; }},
+    {"OrderedNackDelays", [](Scenario& s) { s.is_ordered = s.offers_nack_delays = true; }},
     {"ManyWorkers", [](Scenario& s) { s.settings.workers = 8; }},
     {"NoPolicy", [](Scenario& s) { s.has_dead_letter_policy = false; }},
     {"UnreadablePolicy", [](Scenario& s) { s.is_restricted = true; }},
@@ -135,7 +137,8 @@ TEST_P(PauseVariantTest, OldFailuresDoNotDelayGoodMessagesAfterARestart) {
   RunUntil(absl::Minutes(1));
   Restart();
   RunUntil(absl::Minutes(2));
-  EXPECT_EQ(Stats().acknowledged, 20);
+  const auto is_good = [](const Start& each) { return each.message >= 1000; };
+  EXPECT_EQ(std::ranges::count_if(checker_->starts(), is_good), 20);
 }
 
 TEST_P(PauseVariantTest, AnOutageOfTenMinutesCreatesNoDeadLetter) {

@@ -58,6 +58,13 @@ class Service {
   /// Acknowledges, or changes deadlines. The status has Google's details.
   Status Settle(const gcp::LeaseTable::Call& call);
 
+  // --- For an operator, who acts on a message that has been delivered ---
+
+  enum class Change : std::uint8_t { kRetry, kSetAside, kDelete };
+  enum class Changed : std::uint8_t { kWaiting, kLeased, kNothing };
+  /// Returns the state in which the change found the message.
+  Changed ChangeMessage(std::size_t message, Change change);
+
   // --- For the checker ---
 
   /// Whether the last delivery of the message went to this process, and its lease is running.
@@ -75,6 +82,7 @@ class Service {
     int process = 0;
     std::string ack_id;
     Time until;
+    core::BatchedMessage message;
   };
 
   void CatchUp();
