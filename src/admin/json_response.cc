@@ -136,6 +136,12 @@ Status ReadRequestFields(const Json& json, std::string_view names,
     if (value == json.end()) continue;
     const auto read = [&](auto* field) { return ReadField(known[i], *value, field); };
     SLUICE_RETURN_IF_ERROR(std::visit(read, std::data(fields)[i]));
+    // A customer's id that is missing in the caller's data must not select every customer.
+    const auto* const filter = std::get_if<requests::KeyFilter*>(&std::data(fields)[i]);
+    if (known[i] == "key" && filter != nullptr && (*filter)->value_or("").empty()) {
+      return core::WithField(InvalidArgument("key: the key is empty; omit it to select all keys"),
+                             "key");
+    }
   }
   return {};
 }

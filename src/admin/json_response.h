@@ -89,7 +89,8 @@ Status ReadRequestFields(const nlohmann::json& json, std::string_view names,
 /// Fills in `request`, one of the structs in responses/requests.h, from the JSON body of a request.
 /// A missing field keeps its empty value, so the handler has to check the fields that it requires.
 /// Errors: INVALID_ARGUMENT if `json` is not an object, or if a member is unknown or has the wrong
-/// type. Ignoring an invalid member would be dangerous: a misspelt filter would widen a delete.
+/// type. Ignoring an invalid member would be dangerous: a misspelt filter would widen a delete. For
+/// the same reason, a requests::KeyFilter must not be empty.
 template <typename Request>
 Status ReadRequest(const nlohmann::json& json, Request* request) {
   Status status;

@@ -145,7 +145,7 @@ class Search(HistoryCase):
         self.sluice("wait", "--ignore-scheduled")
         for text in "t1", "w1", "T", "/BAD", tasks[0]["id"], tasks[1]["webhook"], tasks[2]["body"]:
             key, size = chance.choice(["", "a", "b"]), chance.choice([1, 2, 7])
-            request, rows = {"queue": HOOKS, "text": text, "key": key, "page_size": size}, []
+            request, rows = {"queue": HOOKS, "text": text, "page_size": size} | ({"key": key} if key else {}), []
             while request.get("page_token", "") is not None:
                 page = self.call("POST", "/admin/v1/tasks:search", request)
                 self.assertLessEqual(len(page["tasks"]), size)

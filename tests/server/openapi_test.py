@@ -157,6 +157,13 @@ class Requests(CommandTest):
                     begin = "(the|a) shard list is " if route == "shards:check" else f"{name}: "
                     self.assertRegex(self.refusal(route, **{name: value}), f"^{begin}(?!unknown member)", route)
 
+    def test_an_empty_key_never_selects_all_keys(self):
+        self.sluice("queues", "create", "hooks")
+        routes = [route for route, fields in self.requests.items() if "key" in fields]
+        self.assertGreater(len(routes), 12)
+        for route in routes:
+            self.assertRegex(self.refusal(route, key=""), "^key(: the key is empty| has 0 bytes)", route)
+
     def test_errors_keep_their_released_texts(self):
         for route, name, value, text in (
                 ("keys:list", "key", 1, "must be a string"),
@@ -179,5 +186,5 @@ class Requests(CommandTest):
         self.sluice("queues", "create", "hooks")
         changed = self.call("POST", "/admin/v1/keys:update", {"queue": QUEUE, "key": "acme", "burst": "2", "concurrency": "3", "clear": []})
         self.assertEqual(changed["key"]["settings"], {"paused": False, "burst": 2, "concurrency": 3})
-        for route, names in ("tasks:history", "key outcome from before page_token"), ("dead-letters:list", "ended_from filter cause view page_token"):
+        for route, names in ("tasks:history", "outcome from before page_token"), ("dead-letters:list", "ended_from filter cause view page_token"):
             self.call("POST", f"/admin/v1/{route}", {"queue": QUEUE, **dict.fromkeys(names.split(), "")})

@@ -165,7 +165,6 @@ Status ParseLetterChange(std::string_view body, DeadLetterRequest* request) {
     return InvalidArgument("replaced: only dead-letters:delete accepts it");
   request->selection.are_replaced = fields.replaced.value_or(false);
   SLUICE_RETURN_IF_ERROR(CheckIdsAreAlone(*request, /*has_page=*/false));
-  if (fields.key == "") return InvalidArgument("key: the key is empty; omit it to select all keys");
   if (fields.all.value_or(false) == (HasLetterFilter(*request) || fields.ids.is_set())) {
     return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
   }
