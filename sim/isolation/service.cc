@@ -158,8 +158,14 @@ class TaskService final : public Service {
                                                                   : queue.slots,
                                  .max_attempts = queue.max_attempts};
     const std::string mode = sabotage_ == Sabotage::kIgnoreKeys ? "off" : queue.flow_control;
-    Require(harness_.UpdateQueue(std::to_string(index), core::testing::WithFlowControl(mode, patch))
-                .status());
+    const auto update = [&](const std::string& words) {
+      return harness_
+          .UpdateQueue(std::to_string(index), core::testing::WithFlowControl(words, patch))
+          .status();
+    };
+    const Status status = update(mode);
+    // A queue that has tasks refuses to become ordered.
+    Require(mode == "ordered" && absl::IsFailedPrecondition(status) ? update("on") : status);
   }
 
   void Replay(const std::string& queue) {

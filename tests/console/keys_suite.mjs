@@ -214,6 +214,15 @@ test('an action on a key goes on until the server has no more pages', async () =
   assert.ok(calls > 1);
 });
 
+test('a queue that has tasks refuses to become ordered, and names the way out', async () => {
+  const {server, queue, send} = await startQueue({}, '--hold-deliveries');
+  await send('waits', 'acme', 'fine');
+  const tab = await open(pageOf('queue', queue, '&tab=settings'), server.address);
+  tab.expectErrors(/status of 400/);
+  await tab.press('Edit');
+  await tab.submit('Save', {Ordered: true}, /^Ordered: .*has 1 task.*sluice tasks export/);
+});
+
 test('changing an option of a queue keeps the other options and overrides', async () => {
   const before = {'X-Shop': '1', 'sluice-queue': 'history=full deadline=30s', 'Sluice-Flow-Control': 'rate=5/s'};
   const {server, data, queue} = await startQueue(overriding(before));

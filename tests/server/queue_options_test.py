@@ -5,7 +5,7 @@ import json
 import re
 
 from commands import NOWHERE, QUEUES, CommandTest
-from pubsub import SOON
+from pubsub import SOON, http_call
 from server import wait_until
 
 FLOW, QUEUE, SIGN = "Sluice-Flow-Control", "Sluice-Queue", "Sluice-Sign"
@@ -36,6 +36,22 @@ class QueueOptions(CommandTest):
             self.sluice("tasks", "create", "hooks", NOWHERE, "--header", header)
         self.server.stop()
         self.assertEqual(re.findall(r"google_would_differ .* rule=(\S+)", self.server.whole_output()), [])
+
+    def test_order_is_turned_on_only_while_the_queue_is_empty(self):
+        self.serve()
+        self.paused_queue("hooks")
+        self.sluice("tasks", "create", "hooks", NOWHERE, "--header", "Sluice-Key: acme")
+        self.assertRegex(self.update("--ordered", "--max-attempts", "3", code=1), "has 1 task.*`sluice tasks export`")
+        target = {"httpTarget": {"headerOverrides": [{"header": {"key": FLOW, "value": "ordered"}}]}}
+        _, response = http_call(self.server, "PATCH", f"/v2/{QUEUES}/hooks?updateMask=httpTarget.headerOverrides", target)
+        self.assertEqual(response["error"]["status"], "FAILED_PRECONDITION")
+        self.serve("--config", self.write("c.yaml", json.dumps({"queues": [{"name": "hooks", "flow_control": {"ordered": True}}]})))
+        self.wait_for("order cannot be turned on", "data.out")
+        self.assertEqual((self.overrides(), self.stored()["retryConfig"]["maxAttempts"]), ({}, 100))
+        self.sluice("queues", "purge", "hooks")
+        self.update("--ordered")
+        self.sluice("tasks", "create", "hooks", NOWHERE, "--header", "Sluice-Key: acme")
+        self.assertTrue(self.rows("keys", "show", "hooks", "acme")[0]["ordered"])
 
     def test_a_feature_that_only_a_client_uses_is_a_difference(self):
         self.serve()

@@ -87,7 +87,7 @@ export const QUEUE_OPTIONS = [
   {...valued(FLOW_CONTROL, 'rate'), label: 'Rate of each key', placeholder: "The queue's", hint: 'Such as 5/s, 100/m or 20/h.'},
   {...valued(FLOW_CONTROL, 'burst'), label: 'Burst of each key', placeholder: 'Automatic', hint: 'How many attempts can start at once after a key has been idle.'},
   {...valued(FLOW_CONTROL, 'concurrency'), label: 'Concurrency of each key', placeholder: "The queue's"},
-  {...switched(FLOW_CONTROL, 'ordered'), label: 'Ordered', hint: 'Each key sends one task at a time, oldest first.'},
+  {...switched(FLOW_CONTROL, 'ordered'), label: 'Ordered', hint: 'Each key sends one task at a time, oldest first. You can turn this on only while the queue is empty.'},
   {
     ...valued(QUEUE, 'deadline'),
     label: 'Dispatch deadline',

@@ -108,17 +108,21 @@ TEST(Flows, HealthyKeysTakeTurnsAndFailingOnesGetASmallShare) {
   for (std::size_t i = 3; i < order.size(); ++i) EXPECT_EQ(order[i], order[i - 3]) << order;
 }
 
-TEST(Flows, NewTasksAreOrderedAsSoonAsTheQueueIs) {
-  MachineHarness h;
-  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("off")).ok());
-  Add(h, "a", 2);
-  h.Settle();
-  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered")).ok());
-  Add(h, "a", 2);
-  h.Settle();
-  for (const std::size_t open : {2u, 1u, 1u, 0u}) {
-    EXPECT_EQ(h.open().size(), open);
-    RespondTo(h, "a");
+TEST(Flows, OrderIsTurnedOnOnlyInAnEmptyQueueAndThenHoldsForEveryTask) {
+  for (const char* const before : {"", "on", "off"}) {
+    SCOPED_TRACE(before);
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q", WithFlowControl(before)).ok());
+    Add(h, "a");
+    Add(h, "b");
+    EXPECT_TRUE(
+        absl::IsFailedPrecondition(h.UpdateQueue("q", WithFlowControl("ordered")).status()));
+    ASSERT_TRUE(h.PurgeQueue("q").ok());
+    ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered")).ok());
+    for (const char* const key : {"a", "b"})
+      EXPECT_TRUE(h.CreateTask("q", TaskWithKey(key)).value().body->is_ordered);
+    EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered rate=5/s")).ok());
+    EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("on")).ok());
   }
 }
 

@@ -496,7 +496,9 @@ class KeyModel {
   void Configure() {
     const QueuePatch patch{.max_attempts = 3, .min_backoff = absl::Minutes(4)};
     const char* const mode = std::array{"", "ordered", "rate=1/m", "throttle=queue"}[Pick(4)];
-    ASSERT_TRUE(h_.UpdateQueue("q", WithFlowControl(mode, patch)).ok());
+    const Status status = h_.UpdateQueue("q", WithFlowControl(mode, patch)).status();
+    ASSERT_TRUE(status.ok() || (mode == std::string_view("ordered") && StatsOf(h_).task_count > 0))
+        << status;
   }
 
   void Step(const std::string& key) {

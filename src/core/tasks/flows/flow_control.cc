@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "base/counted.h"
 #include "core/cold_read.h"
 #include "core/error_field.h"
 #include "core/tasks/flows/admission.h"
@@ -143,6 +144,20 @@ QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
   // `off` can be set before an upgrade, to keep the behaviour of the earlier release.
   return options.flow_mode == FlowMode::kOff ? QueueOptions{.flow_mode = FlowMode::kOff}
                                              : QueueOptions{};
+}
+
+Status CheckOrderCanBegin(const MachineState& state, const QueueRuntime& queue,
+                          const Queue& changed) {
+  const std::uint64_t count = queue.counters.task_count;
+  if (count == 0 || queue.options.is_ordered || !ActiveOptions(state, changed).is_ordered)
+    return {};
+  return WithField(
+      FailedPrecondition("queue {}: order cannot be turned on while the queue has {}, because a "
+                         "key that has tasks would stay unordered; try again when the queue is "
+                         "empty, or move the tasks to a new ordered queue with `sluice tasks "
+                         "export` and `sluice tasks import`",
+                         changed.name.ToString(), Counted(count, "task")),
+      FieldOfQueueOption(kFlowControlHeader, "ordered"));
 }
 
 void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {

@@ -25,6 +25,12 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
 /// Returns the options that are in effect for a stored queue.
 [[nodiscard]] QueueOptions ActiveOptions(const MachineState& state, const Queue& queue);
 
+/// A flow takes its order from the queue only while it is empty, because the order decides how its
+/// schedule is stored.
+/// Errors: FAILED_PRECONDITION if `changed` turns order on while the queue has tasks.
+Status CheckOrderCanBegin(const MachineState& state, const QueueRuntime& queue,
+                          const Queue& changed);
+
 /// Replaces the settings of a queue, and updates its flows.
 void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed);
 

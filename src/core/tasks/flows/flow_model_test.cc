@@ -106,6 +106,7 @@ class History {
   }
 
   void Configure() {
+    const Settings before = settings_;
     settings_ = OneOf<Settings>({{""},
                                  {"on"},
                                  {"ordered", {}, true},
@@ -122,7 +123,15 @@ class History {
                            .max_attempts = -1,
                            .min_backoff = kBackoff,
                            .max_backoff = kBackoff};
-    ASSERT_TRUE(h_.UpdateQueue("q", testing::WithFlowControl(settings_.text, patch)).ok());
+    const bool has_tasks =
+        std::ranges::any_of(keys_, [](const auto& each) { return !each.second.tasks.empty(); });
+    const bool is_refused = has_tasks && settings_.is_ordered && !before.is_ordered;
+    ASSERT_EQ(h_.UpdateQueue("q", testing::WithFlowControl(settings_.text, patch)).ok(),
+              !is_refused);
+    if (is_refused) {
+      settings_ = before;
+      return;
+    }
     for (auto& [name, key] : keys_) key.starts.clear();
     is_rescanning_ = true;
   }
@@ -136,6 +145,9 @@ class History {
     if (Pick(4) == 0) task.schedule_time = h_.now() + absl::Seconds(Pick(30) - 10);
     const StatusOr<Task> created = h_.CreateTask("q", task);
     ASSERT_TRUE(created.ok()) << created.status();
+    if (settings_.is_ordered) {
+      ASSERT_TRUE(created->body->is_ordered);
+    }
     KnownKey& key = keys_[name];
     if (key.tasks.empty()) key.is_ordered = settings_.is_ordered;
     if (std::exchange(key.limits, own.limits) != own.limits) key.starts.clear();

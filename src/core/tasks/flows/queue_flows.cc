@@ -112,17 +112,9 @@ bool QueueFlows::LoadForNewTask(MachineState& state, std::string_view key) {
 
 Flow* QueueFlows::FlowForNewTask(MachineState& state, const TaskKey& key) {
   const Time now = state.now;
-  if (TaskCount(first_) == 0) {
-    first_ignores_key_ = key.is_ignored;
-    if (!std::exchange(first_.record.is_attributed, true)) first_.is_changed = true;
-  }
-  if (key.key == first_.record.key) {
-    const bool begins_order =
-        first_ignores_key_ && queue_.options.is_ordered && first_.settings().empty();
-    if (!begins_order || Find(key.key) != nullptr) return &first_;
-    MixIntoFirst(state, key.key);  // the new task must not be as unordered as the earlier ones
-    Save(state, first_);
-  }
+  if (TaskCount(first_) == 0 && !std::exchange(first_.record.is_attributed, true))
+    first_.is_changed = true;
+  if (key.key == first_.record.key) return &first_;
   Flow* const own = Find(key.key);
   if (IsFirstFree(now) && (own == nullptr || !own->key_record)) {
     // Both keys would lose their record of successes.

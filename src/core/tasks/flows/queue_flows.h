@@ -156,8 +156,6 @@ class QueueFlows {
 
   QueueRuntime& queue_;
   Flow first_;
-  /// Whether the first flow got its tasks while the queue ignored keys.
-  bool first_ignores_key_ = false;
   /// The keys of the first flow's tasks, while that flow has no key of its own. It is unset if the
   /// keys are unknown or too many.
   std::optional<std::set<std::string>> mixed_keys_;
