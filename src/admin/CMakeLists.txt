@@ -17,7 +17,7 @@ sluice_library(sluice_admin
   SOURCES "${openapi}"
     audit.cc delivery_guard.cc handlers.cc hidden_credentials.cc http_api.cc issuer_api.cc job_handlers.cc json_response.cc routes.cc
     scrape.cc submit_all.cc virtual_time.cc whoami.cc
-    bulk/redriven_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc
+    bulk/failed_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc
     cluster/cluster_api.cc cluster/cluster_recovery.cc
     dead_letters/dead_letter_groups.cc dead_letters/dead_letter_request.cc dead_letters/dead_letter_scan.cc
     dead_letters/dead_letters.cc

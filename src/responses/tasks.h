@@ -508,9 +508,10 @@ struct SelectedTasks {
   /// For an expedite, how many of the ids are tasks that wait for their first attempt.
   std::optional<std::uint64_t> never_attempted;
   /// The number of exhausted or expired tasks that a replay of such tasks leaves out, because they
-  /// were redriven or a later task has taken their name.
+  /// were redriven or a later task has taken their name. A task counts once for each such failure.
   std::optional<std::uint64_t> redriven;
-  /// For a replay of exhausted or expired tasks, how many of the ids are still dead letters.
+  /// The number of exhausted or expired tasks that a replay of such tasks leaves out, because they
+  /// are dead letters, which only a redrive sends.
   std::optional<std::uint64_t> dead_letters;
   SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token, failed, kept_since,
                          will_be_skipped, never_attempted, redriven, dead_letters);
@@ -663,7 +664,9 @@ struct DeadLettersRedriven {
   std::vector<RedrivenTask> tasks;
   /// The values of the request's ids or tasks for which there is no dead letter.
   std::optional<std::vector<std::string>> not_found;
-  SLUICE_RESPONSE_FIELDS(redriven, name_taken, tasks, not_found);
+  /// The ids of the dead letters that remain because a copy of their task has taken over.
+  std::optional<std::vector<std::string>> already_replayed;
+  SLUICE_RESPONSE_FIELDS(redriven, name_taken, tasks, not_found, already_replayed);
 };
 
 /// `dead-letters:delete`

@@ -305,8 +305,10 @@ def make_key_records(api, expected):
         api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/{name}", "http_request": request})
         wait_until(lambda count=count: len(api.letters(queue)["dead_letters"]) == count, 30, str)
     api.tasks.pause_queue(name=queue)
-    [replayed] = api.http("POST", "/admin/v1/tasks:find", {"id": "replayed"})["tasks"]
-    api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [replayed["history_id"]], "replay_id": "1"})
+    # A replay refuses a dead letter, but a task with the name of a copy is stored in the same way.
+    [replayed] = api.http("POST", "/admin/v1/dead-letters:list", {"queue": queue, "tasks": ["replayed"]})["dead_letters"]
+    request = {"url": target.url, "headers": {"Sluice-Key": "acme", "webhook-id": "replayed"}}
+    api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/replayed-sluice-replay-1-{replayed['id']}", "http_request": request})
     api.http("POST", "/admin/v1/dead-letters:redrive", {"queue": queue, "tasks": ["redriven"]})
     api.http("POST", "/admin/v1/keys:update", {"queue": queue, "key": "globex", "url": "http://paused.test/new", "rate": "2/m", "burst": 3})
     api.http("POST", "/admin/v1/keys:pause", {"queue": queue, "key": "globex"})

@@ -73,12 +73,13 @@ class NarrowRoles(RoleTest):
         for verb in "pause", "resume", "retry":
             self.sluice_as("support", "keys", verb, HOOKS, "acme")
         self.settle()
+        self.admin("root", "dead-letters:delete", all=True)
         self.admin("support", "tasks:replay", replay_id="1", ids=self.selected("support", "replay", replay_id="1", outcome="EXHAUSTED")[:1])
         self.settle()
         self.assertEqual([(each.path, each.body) for each in self.customer.requests[2:]], [("/hooks", b"x")] * 3)
 
     def test_support_cannot_change_what_it_resends(self):
-        replay = {"replay_id": "1", "ids": self.selected("support", "replay", replay_id="1", outcome="EXHAUSTED")}
+        replay = {"replay_id": "1", "ids": [self.admin("support", "tasks:history")["tasks"][0]["history_id"]]}
         changes = {"url": self.elsewhere.url, "to": OTHER, "key": "other", "headers": {"Sluice-Key": "other"}, "body": "eQ==",
                    "sign": "other", "clear": ["url"]}
         for route, fields in (("tasks:replay", replay), ("dead-letters:redrive", {"all": True}), ("keys:retry", {"key": "acme"}),
@@ -91,7 +92,7 @@ class NarrowRoles(RoleTest):
         self.assertEqual((self.customer.count(), self.elsewhere.count()), (2, 0))
 
     def test_support_cannot_bring_in_the_tasks_of_another_queue(self):
-        entries = self.selected("root", "replay", queue=OTHER, replay_id="1", outcome="EXHAUSTED")
+        entries = [self.admin("root", "tasks:history", queue=OTHER)["tasks"][0]["history_id"]]
         self.assertEqual(self.admin("support", "tasks:replay", replay_id="1", ids=entries)["missing"], 1)
         letters = self.selected("root", "redrive", queue=OTHER)
         self.expect(None, "support", "POST", "/admin/v1/dead-letters:redrive", {"queue": HOOKS, "ids": letters})

@@ -202,8 +202,9 @@ class TaskCopies(ErasureCase):
                     self.admin(f"dead-letters:{action}", queue=queue, ids=[letter["id"]])
             self.settle(queue)
             self.advance(3 * DAY)  # so the oldest records expire
-            if replayed := [each["history_id"] for each in self.history(queue) if chance.random() < 0.4]:
-                self.admin("tasks:replay", queue=queue, ids=replayed, replay_id=str(step))
+            for entry in self.history(queue):
+                if chance.random() < 0.6:  # The server refuses a dead letter, and a task that was redriven.
+                    http_call(self.server, "POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [entry["history_id"]], "replay_id": str(step)})
         self.settle(queue)
         before = self.records(queue)
         erased = chance.sample(sorted(first_ids), 5)
@@ -247,6 +248,7 @@ class TaskCopies(ErasureCase):
         for person in "jane", "omar":
             self.add_task(MAIL, "", "x" * 450 + person, f"{receiver.url}/{person}")
         self.settle(MAIL)
+        self.admin("dead-letters:delete", queue=MAIL, all=True)
         self.admin("tasks:replay", queue=MAIL, ids=[each["history_id"] for each in self.history(MAIL)], replay_id="1")
         self.settle(MAIL)
         before = self.records(MAIL)

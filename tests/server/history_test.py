@@ -343,16 +343,14 @@ class BulkActions(HistoryCase):
         change("redrive", "waiting")
         self.receiver.requests.clear()
 
-        done = self.sluice("tasks", "bulk", "replay", "hooks", "--outcome", "exhausted", "--yes")
-        self.assertRegex(done.stderr, "leaving out 6 tasks already redriven.*\n.*includes 4 tasks still among the dead letters")
+        done = self.sluice("tasks", "bulk", "replay", "hooks", "--outcome", "exhausted", "--yes", code=1)
+        self.assertRegex(done.stderr, "leaving out 10 failures after which the task was redriven.*\n.*leaving out 4 dead letters")
         self.sluice("queues", "resume", "hooks")
         self.drain()
         self.assertEqual(sorted(self.receiver.bodies()), sorted(
-            f"{kind}-{fate}".encode() for kind in ("named", "generated") for fate in ("waiting", "failed-again", "deleted", "purged", "left")))
-        again = self.sluice("tasks", "bulk", "replay", "hooks", "--outcome", "exhausted", "--dry-run")
-        self.assertIn("a redrive would repeat", again.stderr)
+            f"{kind}-{fate}".encode() for kind in ("named", "generated") for fate in ("waiting", "deleted", "purged")))
         self.sluice("tasks", "replay", "hooks/named-delivered")
-        self.assertEqual(self.receiver.wait_for(11)[-1].body, b"named-delivered")
+        self.assertEqual(self.receiver.wait_for(7)[-1].body, b"named-delivered")
 
     def test_corrected_rows_are_sent_once_before_and_after_the_names_expire(self):
         self.begin("--virtual-time")

@@ -135,18 +135,20 @@ class SingleErasure(KeysCase):
         self.begin("--max-attempts", "1")
         first, second = "x" * 450 + "1", "x" * 450 + "2"  # A replay shortens both to the same text.
         generated = [self.send(name) for name in (first, second, "t", "t1", None)][-1]
-        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--yes")
-        self.settle()
         [redriven] = self.rows("tasks", "dead-letters", "redrive", "hooks", "--task", generated)[0]["tasks"]
         self.settle()
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--all")
+        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--yes")
+        self.settle()
+        copy = self.rows("tasks", "find", "t")[0]["copies"][0]["name"].rpartition("/")[2]
         self.assertIn("--yes", self.sluice("tasks", "erase", "hooks/t", code=2).stderr)
         for name, entries in (f"hooks/{first}", 2), ("hooks/t", 2), (redriven["name"], 3):
             [erased] = self.rows("tasks", "erase", name, "--yes")
             del erased["sweep_time"]
-            self.assertEqual(erased, {"erased_tasks": 0, "erased_dead_letters": 2, "erased_history": entries, "not_found": []})
-        self.assertEqual(len(self.rows("tasks", "dead-letters", "list", "hooks")), 4)
+            self.assertEqual(erased, {"erased_tasks": 0, "erased_dead_letters": 1, "erased_history": entries, "not_found": []})
+        self.assertEqual(len(self.rows("tasks", "dead-letters", "list", "hooks")), 2)
         self.assertEqual(len(self.rows("tasks", "history", "hooks")), 4)
-        self.assertEqual(http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": self.task("t")})[0], 409)
+        self.assertEqual(http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": self.task(copy)})[0], 409)
         self.sluice("tasks", "erase", "missing/t", "--yes", code=1)
 
     def test_the_command_erases_a_message_that_a_subscriber_holds(self):
@@ -417,37 +419,14 @@ class Copies(KeysCase):
             self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["redriven"], count)
             fail_all()
         replay = "tasks", "bulk", "replay", "hooks", "--key", "acme", "--outcome", "exhausted"
+        self.assertIn(f"leaving out {count} dead letters", self.sluice(*replay, "--dry-run").stderr)
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--all")
         for flags in (), ("--from", before):
             self.assertEqual(self.rows(*replay, *flags, "--dry-run")[0]["selected"], count, flags)
         earlier = self.sluice(*replay, "--before", before, "--dry-run")
         self.assertEqual(earlier.stdout, "0 finished tasks selected\n")
-        self.assertIn(f"leaving out {count} tasks already redriven", earlier.stderr)
-        self.sluice("keys", "pause", "hooks", "acme")
-        self.sluice(*replay, "--yes")
-        [result] = self.rows("keys", "retry", "hooks", "acme")
-        self.assertEqual((result["key"]["tasks"], result["already_replayed"]), (count, count))
-
-    def test_a_retry_leaves_out_what_a_replay_has_delivered(self):
-        self.begin("--max-attempts", "1")
-        self.send("replayed")
-        self.sluice("keys", "pause", "hooks", "acme")
-        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--replay-id", "purged", "--yes")
-        self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["already_replayed"], 1)
-        self.sluice("queues", "purge", "hooks")
-        self.sluice("keys", "resume", "hooks", "acme")
-        self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["redriven"], 1)
-        self.settle()
-        self.receiver.answer = lambda _: 200
-        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--yes")
-        self.settle()
-        [counted] = self.rows("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--dry-run")
-        self.assertEqual((counted["selected"], counted["skipped"]), (1, 1))
-        self.assertIn("leaving out 2 tasks that ended as exhausted", self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--dry-run").stderr)
-        self.advance(8 * 24 * 3600)
-        self.serve(*self.flags)
-        self.assertEqual(self.rows("tasks", "find", "replayed")[0]["state"], "DEAD_LETTER")
-        [result] = self.rows("keys", "retry", "hooks", "acme")
-        self.assertEqual((result["redriven"], result["already_replayed"]), (0, 1))
+        self.assertIn(f"leaving out {count} failures", earlier.stderr)
+        self.assertIn(f"leaving out {4 * count} tasks that ended as exhausted", self.sluice(*replay[:-2], "--dry-run").stderr)
 
     def test_an_edited_task_takes_the_name_of_its_dead_letter_and_gets_a_new_id(self):
         self.begin("--max-attempts", "1")

@@ -39,16 +39,20 @@ class ErasedItems:
         return self.call("POST", f"/admin/v1/{call}", body)
 
     def add_tasks(self) -> str:
-        """Two tasks of one key fail, fail again under new ids, and are replayed from there. Returns the first id of the second."""
+        """Two tasks of one key fail, fail again under new ids, and are replayed twice from there. One copy fails too, and the other
+        waits. Returns the first id of the second."""
         for text in b"kept", SECRET:
             request = {"url": self.receiver.url, "body": encode(text), "headers": {"Sluice-Key": "acme", "X-Customer": text.decode()}}
             name = self.call("POST", f"/v2/{HOOKS}/tasks", {"task": {"httpRequest": request}})["name"]
         self.admin("wait", names=[HOOKS])
         self.admin("dead-letters:redrive", queue=HOOKS, all=True)
         self.admin("wait", names=[HOOKS])
+        self.admin("dead-letters:delete", queue=HOOKS, all=True)  # or the replays would be refused
+        latest = [each["history_id"] for each in self.admin("tasks:history", queue=HOOKS)["tasks"][:2]]
+        self.test.assertEqual(self.admin("tasks:replay", queue=HOOKS, ids=latest, replay_id="1")["changed"], 2)
+        self.admin("wait", names=[HOOKS])
         self.call("POST", f"/v2/{HOOKS}:pause", {})
-        latest = self.admin("tasks:history", queue=HOOKS)["tasks"][:2]
-        self.test.assertEqual(self.admin("tasks:replay", queue=HOOKS, ids=[each["history_id"] for each in latest], replay_id="1")["changed"], 2)
+        self.test.assertEqual(self.admin("tasks:replay", queue=HOOKS, ids=latest, replay_id="2")["changed"], 2)
         return str(name.rpartition("/")[2])
 
     def add_messages(self) -> str:
@@ -68,7 +72,7 @@ class ErasedItems:
 
     def erase_task(self) -> None:
         self.test.assertEqual(self.admin("tasks:erase", queue=HOOKS, id=self.task_id),
-                              {"erased_tasks": 1, "erased_dead_letters": 1, "erased_history": 2, "not_found": [], "sweep_time": ANY})
+                              {"erased_tasks": 1, "erased_dead_letters": 1, "erased_history": 3, "not_found": [], "sweep_time": ANY})
 
     def erase_message(self) -> None:
         self.test.assertEqual(self.admin("messages:erase", topic=TOPIC, id=self.message_id),
@@ -87,7 +91,7 @@ class ErasedItems:
         self.test.assertEqual([task["httpRequest"]["body"] for task in tasks], [encode(b"kept")])
         letters = self.admin("dead-letters:list", queue=HOOKS, view="FULL")["dead_letters"]
         self.test.assertEqual([letter["body"] for letter in letters], [encode(b"kept")])
-        self.test.assertEqual(len(self.admin("tasks:history", queue=HOOKS)["tasks"]), 2)
+        self.test.assertEqual(len(self.admin("tasks:history", queue=HOOKS)["tasks"]), 3)
         self.test.assertNotIn(SECRET.decode(), str(self.call("GET", f"/admin/v1/explain/{HOOKS}")))
         self.test.assertEqual(self.peek("deader"), self.kept[:1])
         self.test.assertTrue(self.peek("failing") == self.kept[1:])

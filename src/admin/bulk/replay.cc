@@ -10,6 +10,7 @@
 #include "admin/audit.h"
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
+#include "admin/bulk/failed_entries.h"
 #include "base/text.h"
 #include "core/error_field.h"
 #include "responses/tasks.h"
@@ -62,6 +63,17 @@ core::NewTask ReplayedTask(const core::TaskBody& original, std::string_view repl
       .retry = original.retry};
 }
 
+Status RefuseReplay(const std::string& task_id, WhyNotReplayed why) {
+  if (why == WhyNotReplayed::kIsDeadLetter) {
+    return FailedPrecondition(
+        "task {} is a dead letter; `sluice tasks dead-letters redrive` sends it again", task_id);
+  }
+  return FailedPrecondition(
+      "task {0} was already redriven after this failure, or created again under the same name; "
+      "`sluice tasks find {0}` shows what has become of it",
+      task_id);
+}
+
 /// A running request, which takes the oldest entries first. Its callbacks keep it alive.
 class Replay : public std::enable_shared_from_this<Replay> {
  public:
@@ -88,10 +100,19 @@ class Replay : public std::enable_shared_from_this<Replay> {
 
  private:
   void OnOriginals(const engine::HistoryPage& page) {
+    if (counted_) return CopyOriginals(page, {});  // the selection has applied the rule
+    const auto self = shared_from_this();
+    FindUnreplayedFailures(api_, page, std::bind_front(&Replay::Finish, self),
+                           std::bind_front(&Replay::CopyOriginals, self, page));
+  }
+
+  void CopyOriginals(const engine::HistoryPage& page, const UnreplayedFailures& failures) {
     auto& left = request_.numbers;
     left.erase(left.begin(), page.next == 0 ? left.end() : left.lower_bound(page.next));
     engine::HistoryQuery earlier{.queues = {request_.queue}};
     for (const engine::HistoryRow& row : page.rows) {
+      if (const auto failure = failures.find(row.number); failure != failures.end())
+        return Finish(ErrorResponse(RefuseReplay(row.entry.task_id, failure->second)));
       if (row.entry.body == nullptr) continue;
       if (row.entry.end == core::TaskEnd::kDeleted && request_.deny_undo) {
         return Finish(ErrorResponse(request_.deny_undo(fmt::format(

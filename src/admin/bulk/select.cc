@@ -7,7 +7,7 @@
 
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
-#include "admin/bulk/redriven_entries.h"
+#include "admin/bulk/failed_entries.h"
 #include "admin/dead_letters/dead_letter_request.h"
 #include "admin/tasks/task_selection.h"
 #include "base/value_text.h"
@@ -102,13 +102,16 @@ Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
 }
 
 responses::SelectedTasks ReplayableIds(const TaskSelection& selection,
-                                       const engine::HistoryPage& page) {
-  responses::SelectedTasks result{.failed = 0};
+                                       const engine::HistoryPage& page,
+                                       const UnreplayedFailures& failures) {
+  responses::SelectedTasks result{.failed = 0, .redriven = 0, .dead_letters = 0};
   for (const engine::HistoryRow& row : page.rows) {
     const core::TaskEnd end = row.entry.end;
     if (end != selection.outcome.value_or(core::TaskEnd::kDone)) {
       const bool has_failed = end == core::TaskEnd::kExhausted || end == core::TaskEnd::kExpired;
       if (has_failed && !row.entry.is_copy()) ++*result.failed;
+    } else if (const auto failure = failures.find(row.number); failure != failures.end()) {
+      ++*(failure->second == WhyNotReplayed::kIsDeadLetter ? result.dead_letters : result.redriven);
     } else if (row.entry.is_copy()) {
       ++result.earlier_replays;
     } else if (row.entry.body == nullptr) {
@@ -139,12 +142,6 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
                           respond(OkResponse(result));
                         });
   };
-  const auto on_failures = [=](const FailedEntries& failures) {
-    responses::SelectedTasks result = ReplayableIds(selection, failures.page);
-    result.redriven = failures.redriven;
-    result.dead_letters = failures.dead_letters;
-    finish(std::move(result));
-  };
   SubmitOne<engine::HistoryPage>(
       api, engine::ReadHistory{query}, respond, [=, &api](const engine::HistoryPage& page) {
         if (!page.is_enabled) {
@@ -152,9 +149,10 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
               FailedPrecondition("this server keeps no history, because its setting "
                                  "\"history.retention\" or \"history.bytes_max\" is 0")));
         }
-        if (query.end != core::TaskEnd::kExhausted && query.end != core::TaskEnd::kExpired)
-          return finish(ReplayableIds(selection, page));
-        LeaveOutRedriven(api, query, page, respond, on_failures);
+        if (!query.end) return finish(ReplayableIds(selection, page, {}));
+        FindUnreplayedFailures(api, page, respond, [=](const UnreplayedFailures& failures) {
+          finish(ReplayableIds(selection, page, failures));
+        });
       });
   return {};
 }

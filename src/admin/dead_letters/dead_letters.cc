@@ -181,6 +181,10 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
       Found(sequence);
       taken_.push_back(sequence);
     }
+    for (const core::Sequence sequence : step.copied) {
+      Found(sequence);
+      copied_.push_back(sequence);
+    }
     for (const core::Sequence sequence : step.deleted) {
       Found(sequence);
       if (deleted_.size() == kNamesReportedMax || !task_ids_.contains(sequence)) continue;
@@ -198,11 +202,12 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
   void Continue() {
     if (next_.after) return Step();
     if (request_.verb == Verb::kRedrive) {
-      return Finish(
-          OkResponse(responses::DeadLettersRedriven{.redriven = done_count_,
-                                                    .name_taken = IdTexts(taken_),
-                                                    .tasks = std::move(redriven_),
-                                                    .not_found = missing_.Ids(request_)}));
+      responses::DeadLettersRedriven result{.redriven = done_count_,
+                                            .name_taken = IdTexts(taken_),
+                                            .tasks = std::move(redriven_),
+                                            .not_found = missing_.Ids(request_)};
+      if (!copied_.empty()) result.already_replayed = IdTexts(copied_);
+      return Finish(OkResponse(result));
     }
     Finish(OkResponse(responses::DeadLettersDeleted{.deleted = done_count_,
                                                     .deleted_tasks = std::move(deleted_),
@@ -253,6 +258,7 @@ class LetterChange : public std::enable_shared_from_this<LetterChange> {
   MissingLetters missing_;
   std::uint64_t done_count_ = 0;
   std::vector<core::Sequence> taken_;
+  std::vector<core::Sequence> copied_;
   std::vector<responses::RedrivenTask> redriven_;
   std::vector<std::string> deleted_;
 };

@@ -217,7 +217,6 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
     selection.keeps_names = is_erasure();
     if (is_erasure()) return engine::DeleteDeadLetters{request_.name.queue, std::move(selection)};
     selection.sequence_before = progress_.sequence_end;
-    selection.skips_copied = true;
     return engine::RedriveDeadLetters{request_.name.queue, std::move(selection)};
   }
 
@@ -226,7 +225,7 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
     result_.erased_dead_letters += step.deleted.size();
     result_.redriven += step.sent.size();
     result_.name_taken += step.taken.size();
-    result_.already_replayed += step.skipped_copied;
+    result_.already_replayed += step.copied.size();
     Continue(step.next);
   }
 

@@ -2,10 +2,9 @@
 #include "admin/tasks/history_handlers.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "admin/bulk/redriven_entries.h"
+#include "admin/bulk/failed_entries.h"
 #include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
 #include "admin/tasks/queue_search.h"
@@ -21,11 +20,13 @@ constexpr std::size_t kHistoryPageDefault = 50;
 constexpr std::size_t kHistoryPageMax = 1000;
 
 responses::TaskHistory HistoryResponse(const engine::HistoryPage& page,
-                                       const std::set<engine::HistoryNumber>& redriven, Time now) {
+                                       const UnreplayedFailures& failures, Time now) {
   responses::TaskHistory result{.now = TimeText(now), .enabled = page.is_enabled};
   for (const engine::HistoryRow& row : page.rows) {
     result.tasks.push_back(FinishedTaskResponse(row));
-    if (redriven.contains(row.number)) result.tasks.back().redriven = true;
+    const auto failure = failures.find(row.number);
+    if (failure != failures.end() && failure->second == WhyNotReplayed::kWasRedriven)
+      result.tasks.back().redriven = true;
   }
   if (page.kept_since) result.kept_since = TimeText(*page.kept_since);
   if (page.next != 0) result.next_page_token = std::to_string(page.next);
@@ -59,11 +60,10 @@ Status BeginHistoryListing(const Context& api, const Request& request, const Res
   SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(size));
   SubmitOne<engine::HistoryPage>(
       api, engine::ReadHistory{std::move(query)}, respond,
-      [&api, queue = selection.queue, respond](const engine::HistoryPage& page) {
-        FindRedriven(
-            api, queue, page, respond,
-            [&api, page, respond](const std::set<engine::HistoryNumber>& redriven) {
-              respond(OkResponse(HistoryResponse(page, redriven, api.parts.engine->now())));
+      [&api, respond](const engine::HistoryPage& page) {
+        FindUnreplayedFailures(
+            api, page, respond, [&api, page, respond](const UnreplayedFailures& failures) {
+              respond(OkResponse(HistoryResponse(page, failures, api.parts.engine->now())));
             });
       });
   return {};

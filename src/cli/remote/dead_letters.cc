@@ -88,7 +88,8 @@ void PrintChangedLetters(const std::vector<std::string>& tasks, std::uint64_t co
 struct LetterChanges {
   std::uint64_t count = 0;
   std::vector<std::string> not_found;
-  std::vector<std::string> name_taken;
+  std::vector<std::string> name_taken = {};
+  std::vector<std::string> already_replayed = {};
 };
 
 // These calls have no timeout, because a hundred thousand dead letters take seconds.
@@ -106,7 +107,7 @@ StatusOr<LetterChanges> RedriveLetters(const std::string& server,
     PrintChangedLetters(names, response.redriven, "redriven");
   }
   return LetterChanges{response.redriven, responses::OrEmpty(response.not_found),
-                       response.name_taken};
+                       response.name_taken, responses::OrEmpty(response.already_replayed)};
 }
 
 StatusOr<LetterChanges> DeleteLetters(const std::string& server,
@@ -119,7 +120,7 @@ StatusOr<LetterChanges> DeleteLetters(const std::string& server,
   } else {
     PrintChangedLetters(response.deleted_tasks, response.deleted, "deleted");
   }
-  return LetterChanges{response.deleted, responses::OrEmpty(response.not_found), {}};
+  return LetterChanges{response.deleted, responses::OrEmpty(response.not_found)};
 }
 
 }  // namespace
@@ -420,6 +421,10 @@ CommandResult DeadLetterCommands::ReportChanges(const LetterChanges& changes) co
   FlushOutput();
   for (const std::string& id : changes.name_taken) {
     PrintError("dead letter {} not redriven: its task name is in use by another task", id);
+  }
+  for (const std::string& id : changes.already_replayed) {
+    PrintError("dead letter {} not redriven: a replay has already copied it, so you can delete it",
+               id);
   }
   for (const std::string& id : changes.not_found) {
     PrintError("queue {} has no dead letter {}", Queue(), id);

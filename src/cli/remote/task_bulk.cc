@@ -34,8 +34,9 @@ constexpr BulkAction kBulkReplay{
     "finished task", "ended",
     "replayed",      "already replayed with this --replay-id; another id sends them again"};
 constexpr BulkAction kBulkRedrive{
-    "redrive",  "Return dead letters to their queue as new tasks.",  "dead letter", "ended",
-    "redriven", "gone in the meantime, or their task name is in use"};
+    "redrive",     "Return dead letters to their queue as new tasks.",
+    "dead letter", "ended",
+    "redriven",    "gone in the meantime, already replayed, or their task name is in use"};
 constexpr BulkAction kBulkExpedite{
     "expedite",     "Make waiting tasks due now. Rate limits still apply.",
     "delayed task", "were created",
@@ -53,7 +54,8 @@ class BulkCommands {
   struct Batches {
     std::vector<std::vector<std::string>> ids;
     std::uint64_t count = 0;
-    std::uint64_t skipped = 0;  // of these, as far as the server can tell in advance
+    std::uint64_t skipped = 0;       // of these, as far as the server can tell in advance
+    std::uint64_t dead_letters = 0;  // that a replay has left out
   };
 
   CommandResult Run() const;
@@ -126,7 +128,8 @@ CommandResult BulkCommands::Run() const {
     return Status(status.code(),
                   fmt::format("{}; run the command again to continue", Message(status)));
   if (is_dry_run_) return ExitCode::kOk;
-  const bool is_incomplete = total.missing > 0 || (action_ == &kBulkRedrive && total.skipped > 0);
+  const bool is_incomplete = total.missing > 0 || batches.dead_letters > 0 ||
+                             (action_ == &kBulkRedrive && total.skipped > 0);
   return is_incomplete ? ExitCode::kFailure : ExitCode::kOk;
 }
 
@@ -147,7 +150,6 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
   std::uint64_t failed = 0;
   std::uint64_t never_attempted = 0;
   std::uint64_t redriven = 0;
-  std::uint64_t dead_letters = 0;
   std::optional<std::string> kept_since;
   for (bool has_more = true; has_more;) {
     SLUICE_ASSIGN_OR_RETURN(auto page,
@@ -159,7 +161,7 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
     failed += page.failed.value_or(0);
     never_attempted += page.never_attempted.value_or(0);
     redriven += page.redriven.value_or(0);
-    dead_letters += page.dead_letters.value_or(0);
+    batches.dead_letters += page.dead_letters.value_or(0);
     batches.skipped += page.will_be_skipped.value_or(0);
     kept_since = page.kept_since;
     has_more = page.next_page_token.has_value();
@@ -175,15 +177,12 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
         Counted(failed, "task"));
   }
   if (redriven > 0) {
-    PrintError("leaving out {} already redriven, or created again under the same name",
-               Counted(redriven, "task"));
+    PrintError("leaving out {} after which the task was redriven or created again",
+               Counted(redriven, "failure"));
   }
-  if (dead_letters > 0) {
-    PrintError("this includes {} still among the dead letters; {}", Counted(dead_letters, "task"),
-               batches.skipped > 0
-                   ? "a redrive would repeat those that were already replayed"
-                   : "unless a replay has already sent them, `sluice tasks bulk redrive` is the "
-                     "better way, because it also removes the dead letters");
+  if (batches.dead_letters > 0) {
+    PrintError("leaving out {}, which only a redrive sends; use `sluice tasks bulk redrive`",
+               Counted(batches.dead_letters, "dead letter"));
   }
   if (kept_since)
     PrintError("leaving out what ended before {}, where the history begins", *kept_since);

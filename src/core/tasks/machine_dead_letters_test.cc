@@ -398,22 +398,27 @@ TEST_F(DeadLetters, ARedrivenTaskKeepsItsRequestAndItsFirstIdentity) {
   }
 }
 
-TEST_F(DeadLetters, ALetterIsSkippedOnlyWhileItsCopyIsDeliveredOrStillCanBe) {
+TEST_F(DeadLetters, ARedriveSkipsALetterOnlyWhileItsCopyIsDeliveredOrStillCanBe) {
   Kill("t");
-  const Sequence original = List().letters.at(0).task.body->sequence;
-  const auto id = [original](std::string_view of, int number) {
-    return fmt::format("{}{}{}-{}", of, kReplayMark, number, original);
+  const auto original = [this] { return List().letters.at(0).task.body->sequence; };
+  const auto id = [&](std::string_view of, int number) {
+    return fmt::format("{}{}{}-{}", of, kReplayMark, number, original());
   };
-  const auto is_skipped = [this] {
-    const std::vector<std::string> ids = Ids({.count_max = 9, .skips_copied = true});
-    return ids.empty() || ids.front() != "t";
+  // If the redrive succeeds, the task becomes a dead letter again.
+  const auto is_skipped = [&] {
+    const DeadLetterStep step = h.RedriveDeadLetters("q", {.sequences = {original()}}).value();
+    EXPECT_EQ(step.sent.size() + step.copied.size(), 1U);
+    if (step.sent.empty()) return true;
+    h.Settle();
+    Fail();
+    return false;
   };
   Kill(id("another", 1), {200});
   EXPECT_FALSE(is_skipped());
 
   ASSERT_TRUE(h.CreateTask("q", {.task_id = id("t", 2)}).ok());
   EXPECT_TRUE(is_skipped());
-  EXPECT_THAT(Ids(), ElementsAre("t")) << "only on request";
+  EXPECT_THAT(Ids(), ElementsAre("t"));
   ASSERT_TRUE(h.DeleteTask("q", id("t", 2)).ok());
   EXPECT_FALSE(is_skipped());
   ASSERT_TRUE(h.CreateTask("q", {.task_id = id("t", 3)}).ok());

@@ -139,20 +139,28 @@ StatusOr<std::vector<SelectedLetter>> Select(const MachineState& state, const Qu
     }
     const Lookup letter =
         parts == LetterParts::kAll ? state.ledger.FindDeadLetter(id, sequence, &each.letter) : head;
-    const Lookup copy =
-        has_filters && selection.skips_copied ? FindCopy(state, queue, each.head) : Lookup::kAbsent;
-    is_cold = is_cold || head == Lookup::kCold || letter == Lookup::kCold || copy == Lookup::kCold;
+    is_cold = is_cold || head == Lookup::kCold || letter == Lookup::kCold;
     if (is_cold || (has_filters && !filter.Matches(each.head))) continue;
     SLUICE_CHECK(letter == Lookup::kFound, "a head is stored without its dead letter");
-    if (copy == Lookup::kFound) {
-      ++step->skipped_copied;
-      continue;
-    }
     each.letter.key = each.head.key;
     selected.push_back(std::move(each));
   }
   if (is_cold) return ColdRead();
   return selected;
+}
+
+/// Moves the letters whose copy has taken over their work to `copied`.
+/// Failure: ColdRead(), after all reads were tried.
+Status LeaveOutCopied(const MachineState& state, const QueueRuntime& queue,
+                      std::vector<SelectedLetter>* letters, std::vector<Sequence>* copied) {
+  bool is_cold = false;
+  std::erase_if(*letters, [&](const SelectedLetter& each) {
+    const Lookup copy = FindCopy(state, queue, each.head);
+    is_cold = is_cold || copy == Lookup::kCold;
+    if (copy == Lookup::kFound) copied->push_back(each.sequence);
+    return copy == Lookup::kFound;
+  });
+  return is_cold ? ColdRead() : Status();
 }
 
 /// A dead letter that becomes a new task.
@@ -300,6 +308,8 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
   DeadLetterStep step;
   SLUICE_ASSIGN_OR_RETURN(std::vector<SelectedLetter> letters,
                           Select(state, *queue, selection, LetterParts::kAll, &step));
+  if (!selection.only_frees_names)
+    SLUICE_RETURN_IF_ERROR(LeaveOutCopied(state, *queue, &letters, &step.copied));
   std::vector<Redrive> redrives;
   SLUICE_RETURN_IF_ERROR(PlanRedrives(state, *queue, letters, &redrives, &step.taken));
 
