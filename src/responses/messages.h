@@ -236,7 +236,10 @@ struct MessageErased {
   /// When the sweep that removes the bytes from the disk is due to begin. A further erasure can
   /// postpone it. It is unset if the server keeps its data in memory.
   std::optional<std::string> sweep_time;
-  SLUICE_RESPONSE_FIELDS(erased_messages, leased, not_found, sweep_time);
+  /// Messages that were kept, as projects/P/topics/T/messages/ID. An erased message names each as
+  /// its original, or has the same original, but their contents differ.
+  std::optional<std::vector<std::string>> differing;
+  SLUICE_RESPONSE_FIELDS(erased_messages, leased, not_found, sweep_time, differing);
 };
 
 /// `messages:set-aside` and `messages:retry`

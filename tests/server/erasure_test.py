@@ -320,6 +320,53 @@ class MessageCopies(ErasureCase):
             self.assertEqual(self.erase(*chance.choice(known[person]))["not_found"], [])
         self.assertEqual(self.waiting(), [each for each in before if each[0] not in erased])
 
+    def forward(self, name: str, message: Any, data: str, attributes: dict[str, str] | None = None) -> str:
+        """Does what a consumer does that makes a dead letter of `message`, with other data."""
+        source = {"Subscription": f"{self.prefix}{name}", "SubscriptionProject": "local", "MessageId": message["message_id"]}
+        links = {f"CloudPubSubDeadLetterSource{key}": value for key, value in source.items()}
+        return self.publish("dead", data, message.get("attributes", {}) | links | (attributes or {}))
+
+    def test_an_original_leads_to_all_changed_copies_and_no_forgery_leads_to_another_original(self) -> None:
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                self.make_topics(f"s{seed}-")
+                self.check_changed_copies(random.Random(seed), restarts=seed % 2 == 0)
+
+    def check_changed_copies(self, chance: random.Random, restarts: bool) -> None:
+        """The data begins with the person. `shipping` keeps each original."""
+        first = {f"person{n}": self.publish("orders", f"person{n}") for n in range(6)}
+        for step in range(50):
+            name = chance.choice([name for name in ("billing", "dead") if self.peek(name)])
+            message = chance.choice(self.peek(name))
+            if name == "dead":
+                self.act(chance.choice(["redrive"] * 4 + ["set-aside"]), name, message["message_id"])
+                continue
+            data, attributes = chance.choice([("", {}), (f" failed in {step}", {}), ("", {"error": str(step)})])
+            self.forward(name, message, decode(message["data"]) + data, attributes)
+            self.act("delete", name, message["message_id"])
+            self.forward(name, message, decode(message["data"]) + " again")
+        erased, kept = sorted(first)[:3], sorted(first)[3:]
+        for person, victim in zip(erased, kept):  # with the victim's content, and links to both
+            self.forward("billing", {"message_id": first[person]}, victim, {ORIGINAL: f"{self.topic('orders')}/messages/{first[victim]}"})
+        forged = {each["message_id"] for each in self.peek("dead")[-3:]}
+        self.advance(60)
+        if restarts:
+            self.serve("--virtual-time")
+        before = self.waiting()
+        self.assertNotIn("differing", self.erase("orders", *(first[person] for person in erased)))
+        self.assertEqual(self.waiting(), [each for each in before if each[0].split()[0] in kept and each[2] not in forged])
+
+    def test_a_dead_letter_of_our_consumer_leads_to_its_original_and_a_changed_one_says_what_stays(self) -> None:
+        self.make_topics()
+        for is_named_by_letter in False, True:
+            first = self.publish("orders", "jane", {"partition-key": "c-17"})
+            self.sluice("consume", "billing", "--until-empty", "--", "sh", "-c", "exit 65")
+            self.erase(*(("dead", self.peek("dead")[0]["message_id"]) if is_named_by_letter else ("orders", first)))
+            self.assertEqual(self.waiting(), [])
+        first = self.publish("orders", "omar")
+        done = self.sluice("topics", "messages", "erase", "dead", self.forward("billing", self.peek("billing")[0], "omar, shortened"), "--yes")
+        self.assertIn(f"kept {self.topic('orders')}/messages/{first}", done.stderr)
+
     def test_a_forged_link_erases_nothing_else(self) -> None:
         self.make_topics()
         jane, omar = self.publish("orders", "jane"), self.publish("orders", "omar")
@@ -339,9 +386,9 @@ class MessageCopies(ErasureCase):
         self.erase("dead", forge("dead", omar, is_letter=True))
         self.erase("orders", jane)
         self.assertEqual(self.waiting(), before)
-        letter = forge("dead", omar, is_letter=True)
+        forge("dead", omar, is_letter=True)  # which is erased with the message that it names
         self.erase("orders", omar)
-        self.assertCountEqual(self.waiting(), [each for each in before if each[0] == "forged"] + [("forged", "dead", letter)])
+        self.assertCountEqual(self.waiting(), [each for each in before if each[0] == "forged"])
 
     def test_a_message_with_the_most_attributes_is_redriven_forwarded_and_erased(self) -> None:
         self.make_topics()

@@ -127,6 +127,7 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
     for (const core::MessageId id : request_.ids) {
       if (!family_.WasFound({request_.topic, id})) not_found.push_back(std::to_string(id));
     }
+    if (auto names = family_.DifferingNames(); !names.empty()) result_.differing = std::move(names);
     result_.sweep_time = SweepTimeText(api_);
     return OkResponse(result_);
   }

@@ -2,6 +2,7 @@
 #include "admin/erasure/message_family.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "admin/messages/message_call.h"
@@ -12,12 +13,20 @@
 namespace sluice::admin {
 namespace {
 
-/// Leaves out the attributes that the server and the client libraries add on the way.
+/// Besides those with a prefix, the attributes that the server and our consumer add, change or
+/// remove on the way.
+constexpr std::array<std::string_view, 6> kAttributesOfTheWay = {kDeadLetterReasonAttribute,
+                                                                 kOriginalMessageAttribute,
+                                                                 "partition-key",
+                                                                 "pubsub-delivery-attempt",
+                                                                 "traceparent",
+                                                                 "tracestate"};
+
 std::string ContentDigest(const core::MessageView& message) {
   std::map<std::string_view, std::string_view> attributes;
   message.ForEachAttribute([&attributes](std::string_view key, std::string_view value) {
     if (!key.starts_with(kDeadLetterAttributePrefix) && !key.starts_with("googclient_") &&
-        key != kDeadLetterReasonAttribute && key != kOriginalMessageAttribute) {
+        !std::ranges::contains(kAttributesOfTheWay, key)) {
       attributes.emplace(key, value);
     }
   });
@@ -68,21 +77,31 @@ void MessageFamily::Consider(const TopicName& topic, const core::BatchedMessage&
   const core::TopicMessage own{topic, message.id};
   const std::vector<core::TopicMessage> originals = OriginalsOf(topic, message.view());
   std::string content;
-  const auto is_related = [&](const core::TopicMessage& link) {
+  bool is_of_member = false;
+  bool has_same_content = false;
+  const auto compare = [&](const core::TopicMessage& link) {
     const auto found = relatives_.find(link);
-    if (found == relatives_.end()) return false;
+    if (found == relatives_.end()) return;
+    Relative& relative = found->second;
     if (content.empty()) content = ContentDigest(message.view());
-    return found->second.has_any_content || found->second.contents.contains(content);
+    relative.is_found |= relative.is_member;
+    is_of_member |= relative.is_member;
+    has_same_content |= relative.has_any_content || relative.contents.contains(content);
   };
-  if (!is_related(own) && std::ranges::none_of(originals, is_related)) return;
+  compare(own);
+  std::ranges::for_each(originals, compare);
+  if (!is_of_member && !has_same_content) {
+    if (!content.empty()) differing_.insert(own);
+    return;
+  }
 
-  const bool is_new = !relatives_.contains(own);
   Relative& self = relatives_[own];
-  self.has_any_content = false;
-  self.contents.insert(content);
+  if (!self.is_member) SearchDeadLetters(topic);
   self.is_found = true;
   AddMember(own, self);
-  if (is_new) SearchDeadLetters(topic);
+  if (!has_same_content) return;  // so its other links could lead to anyone's message
+  self.has_any_content = false;
+  self.contents.insert(content);
   for (const core::TopicMessage& link : originals) {
     Relative& original = relatives_[link];
     original.is_found = true;
@@ -111,6 +130,17 @@ bool MessageFamily::WasFound(const core::TopicMessage& message) const {
     }
   }
   return false;
+}
+
+std::vector<std::string> MessageFamily::DifferingNames() const {
+  std::vector<std::string> names;
+  for (const core::TopicMessage& message : differing_) {
+    const auto relative = relatives_.find(message);
+    if (relative == relatives_.end() || !relative->second.is_member)
+      names.push_back(
+          fmt::format("{}{}{}", message.topic.ToString(), kOriginalMessageInfix, message.id));
+  }
+  return names;
 }
 
 std::vector<core::TopicMessage> MessageFamily::OriginalsOf(const TopicName& topic,

@@ -5,9 +5,10 @@
 // which parts of which topics remain to be read.
 //
 // A dead letter names the message that failed, and a later copy also names its first original
-// (base/dead_letter_attributes.h). Clients publish dead letters too, so these links can be forged.
-// All true copies have the same content, however. Once a member has been read, its links therefore
-// lead only to messages with that content.
+// (base/dead_letter_attributes.h). Clients publish dead letters too, so these links can be forged,
+// and a true copy can differ from its original. A message that names a member is a member whatever
+// it contains, because a forger then loses only the forgery. In the other direction, a forgery
+// would erase someone else's message, so those links lead only to messages with the same content.
 //
 // Threading: one thread at a time.
 
@@ -44,13 +45,15 @@ class MessageFamily {
   std::vector<core::TopicMessage> TakeNewMembers();
   /// Whether a requested message has led to one that is stored.
   [[nodiscard]] bool WasFound(const core::TopicMessage& message) const;
+  /// The full names of the messages that a member's links lead to, but whose content differs.
+  [[nodiscard]] std::vector<std::string> DifferingNames() const;
 
  private:
   /// What is known about a message that is a member, or that a member names.
   struct Relative {
     /// Whether it is a member that has not been read, so that any content may be its own.
     bool has_any_content = false;
-    std::set<std::string> contents;  // otherwise, the digests that its copies may have
+    std::set<std::string> contents;  // otherwise, the digests for which links are trusted
     bool is_member = false;
     bool is_found = false;  // whether it has been read, or a member that names it
     std::set<core::TopicMessage> moves;
@@ -68,6 +71,7 @@ class MessageFamily {
   std::map<SubscriptionName, TopicName> topic_of_;
   std::map<TopicName, std::set<TopicName>> dead_letter_topics_;
   std::map<core::TopicMessage, Relative> relatives_;
+  std::set<core::TopicMessage> differing_;  // some may have become members since
   std::vector<core::TopicMessage> new_members_;
   std::vector<TopicName> topics_;
   std::map<TopicName, core::MessageId> rewinds_;

@@ -106,6 +106,10 @@ void AddErased(const responses::TaskErased& part, responses::TaskErased* sum) {
 void AddErased(const responses::MessageErased& part, responses::MessageErased* sum) {
   sum->erased_messages += part.erased_messages;
   sum->leased += part.leased;
+  for (const std::string& name : responses::OrEmpty(part.differing)) {
+    if (!sum->differing) sum->differing.emplace();
+    sum->differing->push_back(name);
+  }
 }
 
 std::string ErasedText(const responses::TaskErased& erased) {
@@ -265,6 +269,12 @@ CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
     if constexpr (requires { erased.leased; }) {
       if (erased.leased > 0)
         PrintError("warning: a subscriber held a message, and its handler may still be running");
+      for (const std::string& name : responses::OrEmpty(erased.differing)) {
+        PrintError(
+            "warning: kept {}, which is linked to an erased message but has other content; if it "
+            "must go too, erase it by its own ID",
+            name);
+      }
     }
     if constexpr (requires { erased.note; }) {
       if (erased.note) PrintError("{}", *erased.note);
