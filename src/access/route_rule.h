@@ -15,8 +15,8 @@
 
 namespace sluice::access {
 
-/// The largest body that these routes accept. A larger one names no resource.
-inline constexpr std::size_t kRouteBodyBytesMax = std::size_t{64} * 1024;
+/// The largest body that any of these routes accepts. A larger one names no resource.
+inline constexpr std::size_t kRouteBodyBytesMax = std::size_t{4} << 20;
 
 struct RouteRule {
   /// Where a request names the resource on which it needs the permission.

@@ -22,7 +22,7 @@ sluice_library(sluice_admin
     dead_letters/dead_letter_groups.cc dead_letters/dead_letter_request.cc dead_letters/dead_letter_scan.cc
     dead_letters/dead_letters.cc
     erasure/erasure_call.cc erasure/message_erasure.cc erasure/message_family.cc
-    erasure/task_erasure.cc erasure/task_family.cc
+    erasure/running_erasures.cc erasure/task_erasure.cc erasure/task_family.cc
     explain/brief.cc
     explain/ended_task.cc explain/failure.cc explain/job.cc explain/key.cc explain/message_causes.cc
     explain/message_details.cc explain/message_waits.cc explain/messages.cc explain/queue.cc explain/queue_status.cc

@@ -45,7 +45,7 @@ std::string AuditedField(const net::HttpRequest& request, const char* name) {
 std::vector<std::string> ErasedIdsIn(const net::HttpRequest& request) {
   const StatusOr<nlohmann::json> json = ParseBody(request.body);
   if (!json.ok() || !json->contains("ids")) return {};
-  return BatchIds({json->at("ids")}).value_or(std::vector<std::string>());
+  return BatchIds({json->at("ids")}, kErasedIdsMax).value_or(std::vector<std::string>());
 }
 
 class AuditedResponse final : public net::HttpResponder::Target {

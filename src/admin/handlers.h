@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/erasure/running_erasures.h"
 #include "admin/explain/messages.h"
 #include "admin/explain/response.h"
 #include "admin/idle/idle_waits.h"
@@ -109,6 +110,7 @@ struct Context {
   Overview overview{*parts.engine, *parts.worker, parts.removals};
   StatsScan<core::SubscriptionStats> subscriptions{*parts.engine, *parts.worker};
   IdleWaits waits{*parts.engine, *parts.worker, /*is_time_virtual=*/parts.virtual_clock != nullptr};
+  RunningErasures erasures;
   std::atomic<Phase> phase = Phase::kStarting;
   std::atomic<bool> is_space_low = false;
   std::atomic<bool> waits_for_space = false;

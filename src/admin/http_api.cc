@@ -54,7 +54,8 @@ std::optional<HttpResponse> CheckRequest(const handlers::Context& api, const Htt
     return MethodNotAllowed(request, fmt::format("{}", fmt::join(match.verbs, ", ")));
   }
   if (request.method != "POST" || match.route->has(Route::kChecksBody)) return std::nullopt;
-  return CheckBody(request);
+  const bool is_large = match.route->has(Route::kLargeBody);
+  return CheckBody(request, is_large ? kAdminLargeBodyBytesMax : kAdminBodyBytesMax);
 }
 
 }  // namespace

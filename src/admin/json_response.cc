@@ -98,16 +98,16 @@ net::HttpResponse MethodNotAllowed(const net::HttpRequest& request, const std::s
   return response;
 }
 
-std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request) {
+std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request, std::size_t bytes_max) {
   const std::string* type = request.FindHeader("Content-Type");
   if (type == nullptr || !IsMediaType(*type, "application/json")) {
     return HttpError(415, "INVALID_ARGUMENT",
                      "send JSON, with the header Content-Type: application/json");
   }
-  if (request.body.size() <= kAdminBodyBytesMax) return std::nullopt;
+  if (request.body.size() <= bytes_max) return std::nullopt;
   return HttpError(413, "INVALID_ARGUMENT",
                    fmt::format("the request body has {} bytes; the limit is {}",
-                               request.body.size(), kAdminBodyBytesMax));
+                               request.body.size(), bytes_max));
 }
 
 StatusOr<std::string> DecodeName(std::string_view name) {

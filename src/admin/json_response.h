@@ -31,7 +31,9 @@
 
 namespace sluice::admin {
 
-inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
+inline constexpr std::size_t kAdminBodyBytesMax = std::size_t{64} * 1024;
+/// The limit for routes with Route::kLargeBody.
+inline constexpr std::size_t kAdminLargeBodyBytesMax = access::kRouteBodyBytesMax;
 /// The deepest nesting allowed in a request body. The limit protects the stack, because JSON values
 /// are copied and printed recursively.
 inline constexpr int kAdminBodyDepthMax = 32;
@@ -69,7 +71,8 @@ template <responses::Response T>
 /// Returns an error response if the body is too large (413) or is not declared as JSON (415), and
 /// nullopt otherwise. The content type matters because a web page can send other types to a
 /// loopback port without the user's consent.
-[[nodiscard]] std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request);
+[[nodiscard]] std::optional<net::HttpResponse> CheckBody(
+    const net::HttpRequest& request, std::size_t bytes_max = kAdminBodyBytesMax);
 
 /// Percent-decodes a resource name in a path. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> DecodeName(std::string_view name);

@@ -31,6 +31,8 @@ struct Route {
     kAlwaysDenied = 8,
     /// The route changes something, so its requests appear in the audit log.
     kAudited = 16,
+    /// The request body may have kAdminLargeBodyBytesMax.
+    kLargeBody = 32,
   };
 
   access::RouteRule rule;

@@ -66,7 +66,7 @@ using RangeEnd = std::optional<std::string>;
 /// @schema "minItems": 1, "maxItems": 1000
 using LetterIds = Unchecked<std::vector<std::string>>;
 /// Several ids, each as in the field id.
-/// @schema "minItems": 1, "maxItems": 500
+/// @schema "minItems": 1, "maxItems": 40000
 using ErasedIds = Unchecked<std::vector<std::string>>;
 /// Selects tasks that ended at this time or later. A plain date means midnight UTC.
 /// @schema "format": "date-time"
@@ -267,6 +267,12 @@ struct EraseTask {
   SLUICE_RESPONSE_FIELDS(queue, id, ids);
 };
 
+/// `tasks:erase-progress`
+struct GetTaskErasureProgress {
+  QueueField queue;
+  SLUICE_RESPONSE_FIELDS(queue);
+};
+
 // Dead letters of tasks.
 
 /// `dead-letters:list`
@@ -398,6 +404,13 @@ struct EraseMessage {
   std::optional<std::string> id;
   ErasedIds ids;
   SLUICE_RESPONSE_FIELDS(topic, id, ids);
+};
+
+/// `messages:erase-progress`
+struct GetMessageErasureProgress {
+  /// The full name of the topic: projects/P/topics/T.
+  std::string topic;
+  SLUICE_RESPONSE_FIELDS(topic);
 };
 
 /// `messages:preview-seek`

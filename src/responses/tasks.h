@@ -248,6 +248,17 @@ struct KeyChanged {
                          next_page_token);
 };
 
+/// `tasks:erase-progress` and `messages:erase-progress`
+struct ErasureProgress {
+  /// The number of calls that are erasing from the queue or topic. The other fields are their sums.
+  std::uint64_t running = 0;
+  /// How many tasks, dead letters and entries of the history, or how many messages, they have read.
+  std::uint64_t read = 0;
+  /// How many of these they have erased.
+  std::uint64_t erased = 0;
+  SLUICE_RESPONSE_FIELDS(running, read, erased);
+};
+
 /// `tasks:erase`
 struct TaskErased {
   /// The number of waiting tasks that were removed, including copies.

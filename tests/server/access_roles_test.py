@@ -103,6 +103,13 @@ class NarrowRoles(RoleTest):
         self.settle()
         self.assertEqual((self.customer.count(), self.selected("root", "redrive", queue=OTHER)), (2, letters))
 
+    def test_only_the_last_queue_at_the_top_of_a_body_counts_however_large_it_is(self):
+        for body, status in (({"ids": [{"queue": OTHER}], "queue": HOOKS}, 400), ({"queue": OTHER, "ids": [{"queue": HOOKS}]}, 403),
+                             ({"queue": [HOOKS]}, 403), ([{"queue": HOOKS}], 403), (f'{{"queue": "{HOOKS}", "queue": 1}}', 403),
+                             (f'{{"queue": "{HOOKS}"}}x', 403), ({"filter": "x" * 100_000, "queue": HOOKS}, 413),
+                             ({"queue": HOOKS, "filter": "x" * (4 << 20)}, 403)):
+            self.expect(status, "support", "POST", "/admin/v1/dead-letters:list", body)
+
     def test_support_cannot_send_a_task_early_or_release_a_name(self):
         self.create(HOOKS, "later", scheduleTime=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 86400)))
         self.admin("support", "dead-letters:unlock", 403, id=self.selected("support", "redrive")[0])

@@ -2,18 +2,20 @@
 """An erasure takes many ids, reaches every copy of a task or message and nothing else, and is followed by one sweep."""
 
 import base64
+import concurrent.futures
 import datetime
 import hashlib
 import json
 import random
 import re
+import threading
 from typing import Any
 
 from commands import QUEUES, CommandTest
 from customer_story import SECRETS
 from erased_customer import SECRET, await_sweeps, files_with_secret
 from pubsub import SOON, http_call, metric
-from server import Target, wait_for_value
+from server import Target, wait_for_value, wait_until
 
 PROJECT = "projects/local"
 MAIL = f"{QUEUES}/mail"
@@ -61,7 +63,7 @@ class Commands(ErasureCase):
             self.add_task(MAIL, task_id, task_id)
         self.add_task(MAIL, "event", **{"webhook-id": "evt_7"})
         self.add_task(f"{QUEUES}/tasks", "other queue", "one")
-        unknown = [f"mail/unknown-{n}" for n in range(600)]  # more than one call takes
+        unknown = [f"mail/unknown-{n}" for n in range(600)]
         lines = ["mail/order:2/a", json.dumps({"name": f"{QUEUES}/tasks/tasks/one"}), *unknown]
         done = self.sluice("tasks", "erase", "mail/one", "-", "--yes", text="\n".join(lines))
         self.assertIn(f"{MAIL}: erased 3 tasks", done.stdout)
@@ -86,7 +88,7 @@ class Commands(ErasureCase):
         self.sluice("topics", "messages", "erase", "jobs", message, "-", "--yes", text="x\n", code=2)
         self.assertIn("nothing was erased", self.sluice("tasks", "erase", "-", "--yes").stderr)
         for call, resource, known in ("tasks", {"queue": MAIL}, "one"), ("messages", {"topic": f"{PROJECT}/topics/jobs"}, message):
-            for ids in {}, {"ids": []}, {"ids": [known, ""]}, {"ids": [known] * 501}, {"id": known, "ids": [known]}:
+            for ids in {}, {"ids": []}, {"ids": [known, ""]}, {"ids": [known] * 40_001}, {"id": known, "ids": [known]}:
                 self.assertEqual(http_call(self.server, "POST", f"/admin/v1/{call}:erase", resource | ids)[0], 400, ids)
         self.assertEqual((self.bodies("mail"), self.backlog("jobs")), (["kept"], 1))
 
@@ -115,6 +117,63 @@ class Commands(ErasureCase):
         self.assertEqual(self.sluice("topics", "messages", "erase", "other", "-", "--yes", text=lines).stderr.count("in another topic"), 2)
         self.sluice("topics", "messages", "erase", "jobs", "-", "--yes", text=lines)
         self.assertEqual([decode(each["data"]) for each in self.rows("subscriptions", "peek", "jobs")], ["kept"])
+
+
+class ManyIds(ErasureCase):
+    def fill(self, count: int) -> list[str]:
+        """Creates waiting tasks with long ids, as the sink does."""
+        ids = [hashlib.sha256(b"%d" % n).hexdigest() for n in range(count)]
+        for first in range(0, count, 100):
+            tasks = [{"name": f"{MAIL}/tasks/{each}", "httpRequest": {"url": "http://paused.test"}} for each in ids[first:first + 100]]
+            self.call("POST", f"/v2beta3/{MAIL}/tasks:batchCreate", {"requests": [{"parent": MAIL, "task": task} for task in tasks]})
+        return ids
+
+    def test_thousands_of_ids_share_one_call_and_its_steps(self) -> None:
+        self.paused_queue("mail")
+        ids = self.fill(2400)
+        self.admin("tasks:delete", queue=MAIL, ids=ids[:300])
+        erased = json.loads(self.sluice("tasks", "erase", "--queue", "mail", "-", "--yes", "--json", text="\n".join(ids[:1700])).stdout)
+        self.assertEqual((erased["erased_tasks"], erased["erased_history"], erased["not_found"]), (1400, 300, []))
+        self.assertEqual(sorted(id_of(each["name"]) for each in self.tasks("mail")), sorted(ids[1700:]))
+        self.subscription([])
+        messages = self.sluice("publish", "jobs", "-", text="x\n" * 1300).stdout.split()
+        self.sluice("topics", "messages", "erase", "jobs", "-", "--yes", text="\n".join(messages[:1200]))
+        self.assertEqual(self.backlog("jobs"), 100)
+        # Only the first line of each call has a count.
+        counts = wait_for_value(lambda: re.findall(r":erase \S+ removed=(\d+)", self.server.whole_output()), lambda found: len(found) == 2900, SOON)
+        self.assertEqual([each for each in counts if each != "0"], ["1400", "1200"])
+
+    def test_a_call_takes_the_most_ids_and_reports_its_progress_until_it_ends(self) -> None:
+        self.paused_queue("mail")
+        ids = self.fill(1000) + [f"{n:019}" for n in range(39_000)]  # each of which needs a look at the history
+        seen = []
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            erasure = pool.submit(self.admin, "tasks:erase", queue=MAIL, ids=ids)
+            wait_until(lambda: seen.append(self.admin("tasks:erase-progress", queue=MAIL)) or erasure.done(), 6 * SOON, str)
+        self.assertEqual(erasure.result()["erased_tasks"], 1000)
+        self.assertIn(1, [each["running"] for each in seen])
+        wait_for_value(lambda: self.admin("tasks:erase-progress", queue=MAIL), {"running": 0, "read": 0, "erased": 0}.__eq__, SOON)
+
+    def test_the_command_shows_the_progress_and_makes_smaller_calls_for_a_proxy(self) -> None:
+        is_shown = threading.Event()
+        self.addCleanup(is_shown.set)
+        taken = []
+
+        def respond(request: Any) -> Any:
+            if request.path.endswith(":erase-progress"):
+                return 200, {}, b'{"running": 1, "read": 70, "erased": 3}'
+            ids = json.loads(request.body)["ids"]
+            if len(ids) > 600:
+                return 413, {}, b"too large"
+            is_shown.wait(4 * SOON)
+            taken.extend(ids)
+            return 200, {}, b'{"erased_tasks": 0, "erased_dead_letters": 0, "erased_history": 0}'
+
+        ids = [f"t{n}" for n in range(2000)]
+        command = self.spawn("tasks", "erase", "--queue", "mail", *ids, "--yes", "--server", self.enterContext(Target(respond)).url.removeprefix("http://"))
+        self.wait_for("0 of 2000 IDs done; the server has read 70 records and erased 3")
+        is_shown.set()
+        self.assertEqual((command.wait(SOON), sorted(taken)), (0, sorted(ids)))
 
 
 class Sweeps(ErasureCase):

@@ -21,15 +21,20 @@ namespace sluice::admin {
 inline constexpr std::size_t kBatchIdsMax = 500;
 /// A batch ends once its ids have this many bytes, so that they fit into the body of a request.
 inline constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
+/// Each call of an erasure reads a whole queue or topic, so it takes far more ids. Their lines of
+/// the audit log must be able to wait there together (telemetry/output_queue.h).
+inline constexpr std::size_t kErasedIdsMax = 40'000;
+inline constexpr std::size_t kErasedIdBytesMax = kAdminLargeBodyBytesMax * 3 / 4;
 using core::kReplayMark;
 
 /// Returns the field `ids` of a request.
-/// Errors: INVALID_ARGUMENT unless the field is a list of 1 to kBatchIdsMax strings.
-inline StatusOr<std::vector<std::string>> BatchIds(const requests::UncheckedValue& field) {
+/// Errors: INVALID_ARGUMENT unless the field is a list of 1 to `count_max` strings.
+inline StatusOr<std::vector<std::string>> BatchIds(const requests::UncheckedValue& field,
+                                                   std::size_t count_max = kBatchIdsMax) {
   const nlohmann::json& ids = field.json;
-  if (!ids.is_array() || ids.empty() || ids.size() > kBatchIdsMax ||
+  if (!ids.is_array() || ids.empty() || ids.size() > count_max ||
       !std::ranges::all_of(ids, &nlohmann::json::is_string)) {
-    return InvalidArgument("ids: must be a list of 1 to {} strings", kBatchIdsMax);
+    return InvalidArgument("ids: must be a list of 1 to {} strings", count_max);
   }
   return ids.get<std::vector<std::string>>();
 }

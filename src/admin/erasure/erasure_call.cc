@@ -10,7 +10,7 @@ StatusOr<std::vector<std::string>> ErasedIds(const std::optional<std::string>& i
                                              const requests::ErasedIds& ids) {
   if (id.has_value() == ids.is_set()) return InvalidArgument("set exactly one of id and ids");
   if (id) return std::vector{*id};
-  return BatchIds(ids);
+  return BatchIds(ids, kErasedIdsMax);
 }
 
 std::optional<std::string> SweepTimeText(const Context& api) {

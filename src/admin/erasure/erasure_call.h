@@ -6,6 +6,7 @@
 // Threading: any thread may call ErasedIds. SweepTimeText may read the disk, so it needs the
 // worker.
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@
 #include "responses/requests.h"
 
 namespace sluice::admin::handlers {
+
+/// The most tasks or messages that one command erases or looks up.
+inline constexpr std::size_t kErasedPerStep = 500;
 
 /// Errors: INVALID_ARGUMENT unless exactly one of the two fields is set.
 StatusOr<std::vector<std::string>> ErasedIds(const std::optional<std::string>& id,

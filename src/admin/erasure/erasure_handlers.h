@@ -2,8 +2,8 @@
 #pragma once
 
 // The handlers that erase tasks or messages, with their copies. Both search first, and then
-// remove all that they have found in one atomic step, so that an interrupted call loses no link
-// between an original and its copies and can simply be repeated.
+// remove their finds in steps, beginning with the last find. Each find was reached through earlier
+// ones, so an interrupted call loses no link to what remains, and can simply be repeated.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
@@ -13,5 +13,7 @@ namespace sluice::admin::handlers {
 
 void EraseTask(Context& api, const Request& request, const Respond& respond);
 void EraseMessage(Context& api, const Request& request, const Respond& respond);
+Response GetTaskErasureProgress(Context& api, const Request& request);
+Response GetMessageErasureProgress(Context& api, const Request& request);
 
 }  // namespace sluice::admin::handlers

@@ -38,7 +38,8 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
       : api_(api),
         http_(std::move(http)),
         request_(std::move(request)),
-        respond_(std::move(respond)) {}
+        respond_(std::move(respond)),
+        progress_(api.erasures.Begin(request_.topic.ToString())) {}
 
   void Begin() {
     const auto self = shared_from_this();
@@ -90,6 +91,7 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
     if (!reply.ok()) return Finish(reply.status());
     const auto& page = std::get<core::TailPage>(*reply);
     for (const core::BatchedMessage& message : page.messages) family_.Consider(topic_, message);
+    progress_->read += page.messages.size();
     read_until_.at(topic_) = page.next_after;
     // Later messages are left to the next round, so that publishers cannot keep this one running.
     if (!topic_end_) topic_end_ = page.topic_end;
@@ -99,10 +101,18 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
 
   void EndRound() {
     if (family_.needs_rewind()) return BeginRound();
-    std::vector<core::TopicMessage> members = family_.TakeNewMembers();
-    empty_rounds_ = members.empty() ? empty_rounds_ + 1 : 0;
+    unerased_ = family_.TakeNewMembers();
+    empty_rounds_ = unerased_.empty() ? empty_rounds_ + 1 : 0;
     if (empty_rounds_ == kEmptyRoundsNeeded) return Finish({});
-    if (members.empty()) return BeginRound();
+    EraseStep();
+  }
+
+  void EraseStep() {
+    if (unerased_.empty()) return BeginRound();
+    const auto first =
+        unerased_.end() - static_cast<std::ptrdiff_t>(std::min(unerased_.size(), kErasedPerStep));
+    std::vector<core::TopicMessage> members(first, unerased_.end());
+    unerased_.erase(first, unerased_.end());
     call_.Submit(engine::EraseMessages{std::move(members)},
                  std::bind_front(&MessageErasure::OnErased, shared_from_this()));
   }
@@ -114,7 +124,8 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
         std::ranges::count(report.outcomes, core::RemovalOutcome::kRemoved));
     result_.leased += report.leased;
     for (const auto& [member, other] : report.moves) family_.AddMove(member, other);
-    BeginRound();
+    progress_->erased = result_.erased_messages;
+    EraseStep();
   }
 
   void Finish(const Status& status) {
@@ -136,9 +147,11 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
   const Request http_;
   const MessageErasureRequest request_;
   const Respond respond_;
+  const std::shared_ptr<RunningErasures::Counts> progress_;
   const MessageCall call_{*api_.parts.engine, *api_.parts.worker};
   MessageFamily family_{{}};
   std::map<TopicName, core::MessageId> read_until_;
+  std::vector<core::TopicMessage> unerased_;  // the finds of this round, in their order
   int rounds_ = 0;
   int empty_rounds_ = 0;
   std::size_t topic_index_ = 0;  // of the next topic
@@ -166,6 +179,14 @@ void EraseMessage(Context& api, const Request& request, const Respond& respond) 
   StatusOr<MessageErasureRequest> parsed = ParseMessageErasure(request.body);
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
   std::make_shared<MessageErasure>(api, request, *std::move(parsed), respond)->Begin();
+}
+
+Response GetMessageErasureProgress(Context& api, const Request& request) {
+  requests::GetMessageErasureProgress fields;
+  const Status status = ParseRequest(request.body, &fields);
+  const StatusOr<TopicName> topic = status.ok() ? TopicName::Parse(fields.topic) : status;
+  if (!topic.ok()) return ErrorResponse(topic.status());
+  return OkResponse(api.erasures.ProgressOf(topic->ToString()));
 }
 
 }  // namespace sluice::admin::handlers

@@ -2,7 +2,9 @@
 // Erases tasks. No index finds all copies of a task, so each pass reads the queue's tasks, dead
 // letters and history, in the order in which a task moves through them.
 
+#include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,18 +38,21 @@ struct TaskErasureRequest {
 /// A running call, whose steps are defined in order. Its callbacks keep it alive.
 class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
  public:
-  TaskErasure(const Context& api, TaskErasureRequest request, Respond respond)
+  TaskErasure(Context& api, TaskErasureRequest request, Respond respond)
       : api_(api),
         queue_(std::move(request.queue)),
         ids_(std::move(request.ids)),
         family_(queue_, ids_),
-        respond_(std::move(respond)) {}
+        respond_(std::move(respond)),
+        progress_(api.erasures.Begin(queue_.ToString())) {}
 
   /// A task carries its first id, but not the generated ids that it had between two redrives. A
   /// search still knows those for a while, from the history's index of copies.
-  void Begin() {
+  void FindLaterIds() {
     std::vector<engine::Command> searches;
-    for (const std::string& id : ids_) {
+    searched_ids_.clear();
+    while (next_id_ < ids_.size() && searches.size() < kErasedPerStep) {
+      const std::string& id = ids_[next_id_++];
       if (id.size() != core::kGeneratedIdLength) continue;
       searched_ids_.push_back(id);
       searches.emplace_back(
@@ -59,13 +64,19 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   }
 
  private:
+  /// A task, which may be waiting, a dead letter, in the history, or gone.
+  struct Find {
+    core::Sequence sequence = 0;
+    std::optional<engine::HistoryRow> row = std::nullopt;
+  };
+
   void OnCopies(const std::vector<engine::Reply>& replies) {
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) return Finish(ErrorResponse(replies[i].status()));
       for (const TaskName& copy : std::get<engine::HistoryPage>(*replies[i]).copies)
         family_.AddLaterId(searched_ids_[i], copy.task_id);
     }
-    BeginPass();
+    FindLaterIds();
   }
 
   void BeginPass() {
@@ -74,7 +85,6 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
           "new copies of a task keep appearing; stop its replays and redrives, and try again")));
     }
     family_.TakeHasGrown();
-    found_ = {.queue = queue_};
     pass_began_ = api_.parts.engine->now();
     ReadTasks();
   }
@@ -107,12 +117,19 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   }
 
   void Consider(const core::TaskBody& task) {
-    if (family_.Admit(SearchedParts::Of(task), task.sequence))
-      found_.family.sequences.insert(task.sequence);
+    ++progress_->read;
+    if (family_.Admit(SearchedParts::Of(task), task.sequence)) Note(task.sequence);
+  }
+
+  Find& Note(core::Sequence sequence) {
+    const auto [place, is_new] = places_.try_emplace(sequence, finds_.size());
+    if (is_new) finds_.push_back({sequence});
+    return finds_[place->second];
   }
 
   void ReadHistory(engine::HistoryNumber first) {
-    auto is_member = [known = known_](const core::HistoryEntry& entry) {
+    auto is_member = [known = known_, progress = progress_](const core::HistoryEntry& entry) {
+      ++progress->read;
       return known->IsMember(SearchedParts::Of(entry), entry.sequence);
     };
     Submit(engine::ReadHistory{{.queues = {queue_},
@@ -125,8 +142,7 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   void OnHistory(const engine::HistoryPage& page) {
     for (const engine::HistoryRow& row : page.rows) {
       if (!family_.Admit(SearchedParts::Of(row.entry), row.entry.sequence)) continue;
-      found_.history.push_back(row);
-      found_.history.back().entry.body = nullptr;
+      Note(row.entry.sequence).row.emplace(row).entry.body = nullptr;
     }
     if (page.next != 0) return ReadHistory(page.next);
     EndPass();
@@ -141,12 +157,23 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
     }
     // Later passes only have to read the tasks, dead letters and entries that are new.
     ended_from_ = pass_began_ - kEndTimeOverlap;
-    const bool is_empty = found_.family.sequences.empty() && found_.history.empty();
-    empty_passes_ = is_empty ? empty_passes_ + 1 : 0;
+    empty_passes_ = finds_.empty() ? empty_passes_ + 1 : 0;
+    places_.clear();
     // A task that has left no record still needs the sweep, because its bytes are on the disk.
-    if (is_empty && has_erased_) return Continue();
-    found_.family.ids = family_.ids();
-    Submit(found_, &TaskErasure::OnErased);
+    if (finds_.empty() && has_erased_) return Continue();
+    EraseStep();
+  }
+
+  void EraseStep() {
+    engine::EraseTasks step{.queue = queue_};
+    for (; !finds_.empty() && step.family.sequences.size() < kErasedPerStep; finds_.pop_back()) {
+      Find& find = finds_.back();
+      step.family.sequences.insert(find.sequence);
+      if (find.row) step.history.push_back(*std::move(find.row));
+    }
+    if (finds_.empty()) step.family.ids = family_.ids();
+    step_rows_ = step.history.size();
+    Submit(std::move(step), &TaskErasure::OnErased);
   }
 
   void OnErased(const core::TasksErased& erased) {
@@ -154,7 +181,9 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
     result_.note = NoteOnResults(queue_, erased.queue_targets);
     result_.erased_tasks += erased.tasks;
     result_.erased_dead_letters += erased.dead_letters;
-    result_.erased_history += found_.history.size();
+    result_.erased_history += step_rows_;
+    progress_->erased += erased.tasks + erased.dead_letters + step_rows_;
+    if (!finds_.empty()) return EraseStep();
     Continue();
   }
 
@@ -183,14 +212,18 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   const Context& api_;
   const QueueName queue_;
   const std::vector<std::string> ids_;
+  std::size_t next_id_ = 0;                // where FindLaterIds continues
   std::vector<std::string> searched_ids_;  // in the order of the replies to OnCopies
   FamilyTree family_;
   std::shared_ptr<const FamilyTree> known_;  // a copy for the thread that reads the history
   const Respond respond_;
+  const std::shared_ptr<RunningErasures::Counts> progress_;
   core::Sequence tasks_after_ = 0;
   std::optional<Time> ended_from_;
   Time pass_began_;
-  engine::EraseTasks found_;  // in this pass
+  std::vector<Find> finds_;  // not yet erased, in the order in which they were first found
+  std::map<core::Sequence, std::size_t> places_;  // in `finds_`
+  std::size_t step_rows_ = 0;  // the entries of the history that the running step erases
   int passes_ = 0;
   int empty_passes_ = 0;
   bool has_erased_ = false;
@@ -211,9 +244,20 @@ StatusOr<TaskErasureRequest> ParseTaskErasure(std::string_view body) {
 }  // namespace
 
 void EraseTask(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<TaskErasureRequest> parsed = ParseTaskErasure(request.body);
-  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-  std::make_shared<TaskErasure>(api, *std::move(parsed), respond)->Begin();
+  // Parsing and hashing thousands of ids would hold up the other calls of an I/O thread.
+  api.parts.worker->Post([&api, body = request.body, respond] {
+    StatusOr<TaskErasureRequest> parsed = ParseTaskErasure(body);
+    if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+    std::make_shared<TaskErasure>(api, *std::move(parsed), respond)->FindLaterIds();
+  });
+}
+
+Response GetTaskErasureProgress(Context& api, const Request& request) {
+  requests::GetTaskErasureProgress fields;
+  const Status status = ParseRequest(request.body, &fields);
+  const StatusOr<QueueName> queue = status.ok() ? QueueName::Parse(fields.queue) : status;
+  if (!queue.ok()) return ErrorResponse(queue.status());
+  return OkResponse(api.erasures.ProgressOf(queue->ToString()));
 }
 
 }  // namespace sluice::admin::handlers

@@ -14,6 +14,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,7 @@
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/dead_message_store.h"
+#include "cli/remote/erasure_watch.h"
 #include "responses/tasks.h"
 
 namespace sluice::cli {
@@ -40,6 +42,11 @@ namespace {
 
 /// A line of a search's output can contain a whole task or message.
 constexpr std::size_t kErasureLineBytesMax = std::size_t{256} << 20;
+
+template <typename Request>
+using ProgressRequest =
+    std::conditional_t<std::is_same_v<Request, requests::EraseTask>,
+                       requests::GetTaskErasureProgress, requests::GetMessageErasureProgress>;
 
 /// The ids to erase, by the full name of their queue or topic.
 using IdsToErase = std::map<std::string, std::set<std::string>>;
@@ -81,20 +88,17 @@ StatusOr<std::vector<std::string>> WithInputIds(const std::vector<std::string>& 
   return texts;
 }
 
-/// Splits the ids into lists that each fit into one call.
-std::vector<std::vector<std::string>> ErasureBatches(const std::set<std::string>& ids) {
-  std::vector<std::vector<std::string>> batches;
-  std::size_t bytes = 0;
-  for (const std::string& id : ids) {
-    if (batches.empty() || batches.back().size() == admin::kBatchIdsMax ||
-        bytes >= admin::kBatchIdBytesMax) {
-      batches.emplace_back();
-      bytes = 0;
-    }
-    batches.back().push_back(id);
-    bytes += BodyOf(nlohmann::json(id)).size();
+/// Returns as many ids from `first` on as fit into one call.
+std::vector<std::string> NextErasureBatch(std::set<std::string>::const_iterator first,
+                                          std::set<std::string>::const_iterator end,
+                                          std::size_t count_max) {
+  std::vector<std::string> batch;
+  for (std::size_t bytes = 0;
+       first != end && batch.size() < count_max && bytes < admin::kErasedIdBytesMax; ++first) {
+    batch.push_back(*first);
+    bytes += BodyOf(nlohmann::json(*first)).size();
   }
-  return batches;
+  return batch;
 }
 
 void AddErased(const responses::TaskErased& part, responses::TaskErased* sum) {
@@ -295,12 +299,27 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
                                             const std::set<std::string>& ids,
                                             const char* method) const {
   std::optional<Response> sum;
-  for (const std::vector<std::string>& batch : ErasureBatches(ids)) {
+  ErasureWatch watch({.server = server_,
+                      .path = fmt::format("/admin/v1/{}-progress", method),
+                      .json_body = BodyOf(ProgressRequest<Request>{resource})},
+                     ids.size());
+  std::size_t count_max = admin::kErasedIdsMax;
+  for (auto next = ids.begin(); next != ids.end();) {
+    const std::vector<std::string> batch = NextErasureBatch(next, ids.end(), count_max);
     // The last release accepts only the field for one id.
     const Request request = batch.size() == 1 ? Request{resource, batch.front(), {}}
                                               : Request{resource, std::nullopt, batch};
-    SLUICE_ASSIGN_OR_RETURN(Response part,
-                            PostAdmin<Response>(server_, method, request, /*has_timeout=*/false));
+    StatusOr<Response> response =
+        PostAdmin<Response>(server_, method, request, /*has_timeout=*/false);
+    // A proxy may refuse a large call, and so does a node that has not been upgraded yet.
+    if (batch.size() > admin::kBatchIdsMax &&
+        (IsTooLargeForProxy(response.status()) || absl::IsInvalidArgument(response.status()))) {
+      count_max = std::max(admin::kBatchIdsMax, batch.size() / 2);
+      continue;
+    }
+    SLUICE_ASSIGN_OR_RETURN(Response part, std::move(response));
+    std::advance(next, batch.size());
+    watch.CountDone(batch.size());
     if (sum) {
       AddErased(*sum, &part);
       std::vector<std::string> not_found = responses::OrEmpty(sum->not_found);

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/json_codec.h"
+#include "base/nesting.h"
 #include "base/text.h"
 #include "front/access/order_question.h"
 #include "front/errors_grpc.h"
@@ -21,13 +21,50 @@ using access::RouteRule;
 /// The address without the port, which differs between the connections of a client.
 std::string HostOf(std::string_view peer) { return std::string(peer.substr(0, peer.rfind(':'))); }
 
+/// Finds a string among the members of a JSON object, and keeps nothing else. As in a handler, the
+/// last of several members with one name counts.
+class MemberReader final : public nlohmann::json::json_sax_t {
+ public:
+  explicit MemberReader(std::string_view name) : name_(name) {}
+
+  std::string TakeText() { return std::move(text_); }
+
+  bool key(std::string& name) override {
+    is_wanted_ = depth_ == 1 && name == name_;
+    if (is_wanted_) text_.clear();
+    return true;
+  }
+  bool string(std::string& value) override {
+    if (is_wanted_ && depth_ == 1) text_ = std::move(value);
+    return true;
+  }
+  bool start_object(std::size_t /*size*/) override { return ++depth_ <= kJsonNestingMax; }
+  bool start_array(std::size_t /*size*/) override { return ++depth_ <= kJsonNestingMax; }
+  bool end_object() override { return depth_-- > 0; }
+  bool end_array() override { return depth_-- > 0; }
+  bool null() override { return true; }
+  bool boolean(bool /*value*/) override { return true; }
+  bool number_integer(std::int64_t /*value*/) override { return true; }
+  bool number_unsigned(std::uint64_t /*value*/) override { return true; }
+  bool number_float(double /*value*/, const std::string& /*text*/) override { return true; }
+  bool binary(nlohmann::json::binary_t& /*value*/) override { return true; }
+  bool parse_error(std::size_t /*position*/, const std::string& /*token*/,
+                   const nlohmann::json::exception& /*error*/) override {
+    return false;
+  }
+
+ private:
+  const std::string_view name_;
+  std::size_t depth_ = 0;
+  bool is_wanted_ = false;  // whether the last name was that of the member
+  std::string text_;
+};
+
 std::string TextIn(std::string_view body, std::string_view field) {
-  // The caller has shown no permission yet, and parsed JSON is many times larger than its text.
   if (body.size() > access::kRouteBodyBytesMax) return {};
-  const auto json = ParseBoundedJson<nlohmann::json>(body);
-  if (!json.is_object()) return {};
-  const auto found = json.find(std::string(field));
-  return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
+  // The caller has shown no permission yet, and parsed JSON is many times larger than its text.
+  MemberReader reader(field);
+  return nlohmann::json::sax_parse(body, &reader) ? reader.TakeText() : std::string();
 }
 
 }  // namespace
