@@ -176,7 +176,7 @@ sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.p
 foreach(suite access access_methods access_roles api_keys audit client_identity commands daily_commands dead_letters deliveries failure_commands
     connection_reuse failing_batch flow_control help history http_in_practice https jobs keys odd_receivers openapi operations parser_limits project_hints pubsub_explain pubsub_faults
     pubsub_settings queue_faults queue_options removals reset restarts results scheduled_backups signatures tls_clients unique_ids
-    erasure sending_again status_commands time_run wrong_server)
+    erasure letter_edit sending_again status_commands time_run wrong_server)
   sluice_pytest(${suite} server/${suite}_test.py LABELS server)
 endforeach()
 sluice_pytest(blocked_log server/blocked_log_test.py LABELS server)

@@ -128,7 +128,7 @@ RULES = [
     Rule("s3_signatures", "src/base src/dispatch src/server"),
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("transfer_commands", f"{ADMIN} {API} lib/gcp lib/runner"),
-    Rule("audit|dead_letter_safety|declared_jobs|failing_batch|flow_control|help|history|http_in_practice|jobs|keys|openapi|project_hints|queue_options|sending_again|signatures", f"{ADMIN} {API}"),
+    Rule("audit|dead_letter_safety|declared_jobs|failing_batch|flow_control|help|history|http_in_practice|jobs|keys|letter_edit|openapi|project_hints|queue_options|sending_again|signatures", f"{ADMIN} {API}"),
     Rule("api_keys|results", f"{ADMIN} {API} {ENGINE} src/access src/dispatch"),
     Rule("erasure", f"{ADMIN} {STORAGE}"),
     Rule("time_run", f"{ADMIN} src/core src/engine packaging/python"),

@@ -20,7 +20,7 @@ sluice_library(sluice_admin
     bulk/failed_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc
     cluster/cluster_api.cc cluster/cluster_recovery.cc
     dead_letters/dead_letter_groups.cc dead_letters/dead_letter_request.cc dead_letters/dead_letter_scan.cc
-    dead_letters/dead_letters.cc
+    dead_letters/dead_letters.cc dead_letters/edited_redrive.cc dead_letters/request_edit.cc
     erasure/erasure_call.cc erasure/message_erasure.cc erasure/message_family.cc
     erasure/running_erasures.cc erasure/task_erasure.cc erasure/task_family.cc
     explain/brief.cc

@@ -15,6 +15,7 @@
 #include "admin/audit.h"
 #include "admin/cluster/cluster_api.h"
 #include "admin/dead_letters/dead_letters.h"
+#include "admin/dead_letters/edited_redrive.h"
 #include "admin/explain/job.h"
 #include "admin/explain/queue.h"
 #include "admin/faults/injector.h"
@@ -289,6 +290,7 @@ void HandleDeadLetters(Context& api, const Request& request, const Respond& resp
   auto parsed = ParseDeadLetterRequest(PathAfter(":", request), request.body);
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
   parsed->responses = ResponseAccessOf(api, request, parsed->queue.ToString());
+  if (parsed->edit) return RedriveEdited(api, request, *std::move(parsed), respond);
   RunDeadLetters(*std::move(parsed), *api.parts.engine, *api.parts.worker, respond);
 }
 

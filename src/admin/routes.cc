@@ -74,7 +74,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/messages:preview-seek", P("pubsub.subscriptions.consume"), kBody, "subscription"}, &PreviewSeek},
       {{"POST",   "/admin/v1/dead-letters:list",    P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:groups",  P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
-      {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters, kAudited},
+      {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters, kAudited | kLargeBody},
       {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters, kAudited},
       {{"POST",   "/admin/v1/dead-letters:unlock",  P("sluice.deadLetters.delete"), kBody, "queue"},      &FreeDeadLetterName, kAudited},
       {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle, kNone, &ShardApi::WaitUntilIdle},

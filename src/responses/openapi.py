@@ -63,7 +63,7 @@ ROUTES = [
     Route("tasks:replay", "ReplayTasks", "ReplayTasks", "TasksChanged", "Send selected finished tasks again"),
     Route("dead-letters:list", "ListDeadLetters", "ListDeadLetters", "DeadLetterPage", "List dead letters"),
     Route("dead-letters:groups", "GroupDeadLetters", "GroupDeadLetters", "DeadLetterGroups", "Count dead letters by cause"),
-    Route("dead-letters:redrive", "RedriveDeadLetters", "ChangeDeadLetters", "DeadLettersRedriven", "Return dead letters to their queue"),
+    Route("dead-letters:redrive", "RedriveDeadLetters", "ChangeDeadLetters", "DeadLettersRedriven", "Return dead letters to their queue, or one with an edited request"),
     Route("dead-letters:delete", "DeleteDeadLetters", "ChangeDeadLetters", "DeadLettersDeleted", "Delete dead letters"),
     Route("time:run", "RunTime", "RunTime", "TimeRun", "Let virtual time pass in a test, and do all work when it is due"),
 ]

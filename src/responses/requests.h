@@ -5,6 +5,7 @@
 // openapi.py describes them. README.md explains how to add a field.
 
 #include <cstdint>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -333,8 +334,21 @@ struct ChangeDeadLetters {
   /// Says that you have created corrected tasks in place of the dead letters, so that the overview
   /// counts them as redriven. Only dead-letters:delete accepts it.
   std::optional<bool> replaced;
+  /// The new URL of the task. This field and the next four edit the task's request. Only
+  /// dead-letters:redrive accepts them, and only if ids names exactly one dead letter.
+  std::optional<std::string> url;
+  /// The new HTTP method of the task, such as PUT.
+  std::optional<std::string> method;
+  /// Headers to add, or to put in place of those with the same name. Other headers stay.
+  Unchecked<std::map<std::string, std::string>> headers;
+  /// The names of the headers to remove.
+  std::optional<std::vector<std::string>> remove_headers;
+  /// The new body of the task, in base64. An empty text removes the body.
+  /// @schema "format": "byte"
+  std::optional<std::string> body;
   SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, loose,
-                         cause, all, key, through, replaced);
+                         cause, all, key, through, replaced, url, method, headers, remove_headers,
+                         body);
 };
 
 /// `dead-letters:unlock`

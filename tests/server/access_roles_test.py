@@ -43,7 +43,8 @@ class NarrowRoles(RoleTest):
         self.start({
             "queues": [{"name": name, "preset": "webhooks", "retry_config": {"max_attempts": 1}} for name in (HOOKS, OTHER)],
             "topics": [{"name": TOPIC}], "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC}],
-            "access": {"tokens": self.make_tokens("root", "support", "app"), "bindings": [
+            "access": {"tokens": self.make_tokens("root", "support", "app", "editor"), "bindings": [
+                *({"role": role, "members": "serviceAccount:editor", "resources": HOOKS} for role in ("support", "sender")),
                 {"role": "admin", "members": "serviceAccount:root"},
                 {"role": "support", "members": "serviceAccount:support", "resources": [HOOKS, SUBSCRIPTION]},
                 {"role": "keyAdmin", "members": "serviceAccount:app", "resources": HOOKS},
@@ -90,6 +91,21 @@ class NarrowRoles(RoleTest):
         self.admin("support", "keys:update", 403, key="acme", url=self.elsewhere.url)
         self.settle()
         self.assertEqual((self.customer.count(), self.elsewhere.count()), (2, 0))
+
+    def test_an_edit_needs_the_permissions_of_a_create(self):
+        edit = {"ids": self.selected("support", "redrive"), "url": self.elsewhere.url}
+        self.assertIn("cloudtasks.tasks.create", self.admin("support", "dead-letters:redrive", 403, **edit)["error"]["message"])
+        token = {"oidcToken": {"serviceAccountEmail": "mail@shop.example"}}
+        self.expect(200, "root", "POST", f"/v2/{HOOKS}/tasks", {"task": {"httpRequest": {"url": self.customer.url, **token}}})
+        self.settle()
+        with_token = edit | {"ids": self.selected("support", "redrive")[1:]}
+        self.assertIn("actAs", self.admin("editor", "dead-letters:redrive", 403, **with_token)["error"]["message"])
+        self.expect(200, "root", "PATCH", f"/v2/{HOOKS}?updateMask=httpTarget.oidcToken", {"httpTarget": token})
+        self.assertIn("actAs", self.admin("editor", "dead-letters:redrive", 403, **edit)["error"]["message"])
+        self.assertEqual(self.elsewhere.count(), 0)
+        self.expect(200, "root", "PATCH", f"/v2/{HOOKS}?updateMask=httpTarget.oidcToken", {})
+        for who, fields in ("editor", edit), ("root", with_token):
+            self.assertEqual(self.admin(who, "dead-letters:redrive", **fields)["redriven"], 1)
 
     def test_support_cannot_bring_in_the_tasks_of_another_queue(self):
         entries = [self.admin("root", "tasks:history", queue=OTHER)["tasks"][0]["history_id"]]

@@ -230,8 +230,8 @@ class TaskCopies(ErasureCase):
         """The person, whom the URL names, and the id of each record."""
         return sorted((id_of(each["url"]), id_of(each["name"])) for each in self.letters(queue) + self.history(queue))
 
-    def edit(self, queue: str, letter: Any) -> None:
-        """As the console does."""
+    def replace(self, queue: str, letter: Any) -> None:
+        """As an application may do with the other calls."""
         task_id = id_of(letter["name"])
         self.admin("dead-letters:unlock", queue=queue, id=letter["id"])
         if task_id.isdigit():
@@ -254,9 +254,11 @@ class TaskCopies(ErasureCase):
         for step in range(5):
             self.settle(queue)
             for letter in self.letters(queue):
-                action = chance.choice(["redrive", "redrive", "edit", "delete", "keep"])
+                action = chance.choice(["redrive", "redrive", "edit", "replace", "delete", "keep"])
                 if action == "edit":
-                    self.edit(queue, letter)
+                    self.admin("dead-letters:redrive", queue=queue, ids=[letter["id"]], body=encode(f"edit {step}"), headers={"Sluice-Key": str(step)})
+                elif action == "replace":
+                    self.replace(queue, letter)
                 elif action != "keep":
                     self.admin(f"dead-letters:{action}", queue=queue, ids=[letter["id"]])
             self.settle(queue)

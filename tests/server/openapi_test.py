@@ -137,6 +137,8 @@ class Requests(CommandTest):
 
     def refusal(self, route, **changes):
         request = {name: value for name, value in self.REQUIRED.items() if name in self.requests[route]}
+        if route.startswith("dead-letters:"):
+            request.pop("method", None)  # which is an HTTP method there
         code, response = http_call(self.server, "POST", f"/admin/v1/{route}", {**request, **changes})
         self.assertEqual(code, 400, (route, changes, response))
         return response["error"]["message"]

@@ -163,6 +163,13 @@ Status ParseLetterChange(std::string_view body, DeadLetterRequest* request) {
   if (fields.through) SLUICE_RETURN_IF_ERROR(ReadThrough(*fields.through, request));
   if (fields.replaced && request->verb != Verb::kDelete)
     return InvalidArgument("replaced: only dead-letters:delete accepts it");
+  SLUICE_ASSIGN_OR_RETURN(request->edit, RequestEdit::Parse(fields));
+  if (request->edit &&
+      (request->verb != Verb::kRedrive || request->selection.sequences.size() != 1)) {
+    return InvalidArgument(
+        "only a redrive of exactly one dead letter, named by its id, can change the URL, the "
+        "method, the headers or the body");
+  }
   request->selection.are_replaced = fields.replaced.value_or(false);
   SLUICE_RETURN_IF_ERROR(CheckIdsAreAlone(*request, /*has_page=*/false));
   if (fields.all.value_or(false) == (HasLetterFilter(*request) || fields.ids.is_set())) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/dead_letters/request_edit.h"
 #include "admin/explain/response.h"
 #include "admin/text_filter.h"
 #include "base/names.h"
@@ -51,7 +52,8 @@ struct DeadLetterRequest {
   /// AttemptFailure::CauseKey. If it is empty, any cause matches.
   std::string cause;
   std::optional<ReadLetters> through;
-  bool allows_partial = false;  // see ScanBudget
+  bool allows_partial = false;      // see ScanBudget
+  std::optional<RequestEdit> edit;  // only for a redrive of one id
   ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Whether the request has criteria that the engine does not apply. If so, the caller must pass

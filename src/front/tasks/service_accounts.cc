@@ -42,6 +42,12 @@ void SetUriAndToken(const core::HttpTarget& target, core::TargetPatch* patch) {
 
 }  // namespace
 
+std::string_view AccountThatTaskRedirects(const core::HttpRequest& task,
+                                          const core::HttpTarget& queue) {
+  const std::string_view account = AccountOfToken(queue.token);
+  return account.empty() || task.app_engine || IsOriginOfQueue(task.url, queue.uri) ? "" : account;
+}
+
 bool SetsUriOrToken(const core::TargetPatch* patch) {
   return patch != nullptr && (patch->scheme || patch->host || patch->port || patch->path ||
                               patch->query || patch->mode || patch->oauth_email ||
@@ -118,10 +124,8 @@ Status ServiceAccounts::CheckJob(const Context& context, const core::Token& toke
 
 Status ServiceAccounts::CheckTaskInQueue(const Context& context, const core::HttpRequest& task,
                                          const core::HttpTarget& queue) const {
-  const std::string_view account = AccountOfToken(queue.token);
-  if (account.empty() || task.app_engine || IsOriginOfQueue(task.url, queue.uri)) {
-    return absl::OkStatus();
-  }
+  const std::string_view account = AccountThatTaskRedirects(task, queue);
+  if (account.empty()) return absl::OkStatus();
   return CheckActAs(context, account,
                     "The queue sends this account's token, and the task can choose where it "
                     "goes, because no uri_override fixes the scheme, host and port.");

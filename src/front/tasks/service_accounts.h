@@ -70,6 +70,10 @@ class ServiceAccounts {
   CallAccess* const access_;
 };
 
+/// The account of the queue's token if the task decides where that token goes, or else nothing.
+[[nodiscard]] std::string_view AccountThatTaskRedirects(const core::HttpRequest& task,
+                                                        const core::HttpTarget& queue);
+
 /// Whether the patch, which may be null, sets a part of the URI override or of the token.
 [[nodiscard]] bool SetsUriOrToken(const core::TargetPatch* patch);
 

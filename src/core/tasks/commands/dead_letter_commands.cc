@@ -12,11 +12,15 @@
 #include <utility>
 #include <vector>
 
+#include "base/sluice_headers.h"
+#include "core/error_field.h"
+#include "core/tasks/commands/signing.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/history.h"
 #include "core/tasks/lifecycle/lifecycle.h"
 #include "core/tasks/lifecycle/purge.h"
+#include "core/tasks/lifecycle/results.h"
 #include "core/tasks/names/task_lookup.h"
 #include "core/tasks/state/queue_change.h"
 
@@ -161,6 +165,26 @@ Status LeaveOutCopied(const MachineState& state, const QueueRuntime& queue,
     return copy == Lookup::kFound;
   });
   return is_cold ? ColdRead() : Status();
+}
+
+/// Gives the letter the edited request, after the checks that a create makes. Returns whether the
+/// edit has changed the limits that the task sets for its key.
+/// Failure: those checks' errors, or ColdRead(). Nothing is stored.
+StatusOr<bool> EditLetter(MachineState& state, QueueRuntime& queue, const HttpRequest& edited,
+                          DeadLetter* letter) {
+  SLUICE_RETURN_IF_ERROR(CheckReference(queue, edited));
+  SLUICE_ASSIGN_OR_RETURN(const TaskKey key, PlanKey(state, queue, edited));
+  SLUICE_RETURN_IF_ERROR(
+      WithField(CheckTaskSigning(state, queue, key.key, edited), "task.http_request.headers"));
+  const auto limits_of = [](const HttpRequest& request) {
+    const Header* const header = FindHeader(request.headers, kKeyLimitsHeader);
+    return header == nullptr ? std::string() : header->value;
+  };
+  auto body = std::make_shared<TaskBody>(*letter->task.body);
+  const bool has_new_limits = limits_of(body->request) != limits_of(edited);
+  body->request = edited;
+  letter->task.body = std::move(body);
+  return has_new_limits;
 }
 
 /// A dead letter that becomes a new task.
@@ -310,6 +334,12 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
                           Select(state, *queue, selection, LetterParts::kAll, &step));
   if (!selection.only_frees_names)
     SLUICE_RETURN_IF_ERROR(LeaveOutCopied(state, *queue, &letters, &step.copied));
+  bool has_new_limits = false;
+  if (selection.edited_request != nullptr && !letters.empty()) {
+    SLUICE_CHECK(selection.sequences.size() == 1, "an edit is for one dead letter");
+    SLUICE_ASSIGN_OR_RETURN(
+        has_new_limits, EditLetter(state, *queue, *selection.edited_request, &letters[0].letter));
+  }
   std::vector<Redrive> redrives;
   SLUICE_RETURN_IF_ERROR(PlanRedrives(state, *queue, letters, &redrives, &step.taken));
 
@@ -320,6 +350,7 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
       state.tombstones.Reused(queue->incarnation(), redrive.task_id);
     }
     if (selection.only_frees_names) continue;
+    if (has_new_limits) redrive.key.is_repeat = false;
     CountRedrive(*queue, *redrive.old, redrive.head.end_time);
     RedriveLetter(state, *queue, redrive, now);
     EraseDeadLetter(state, *queue, redrive.old->sequence, redrive.head);

@@ -2,8 +2,8 @@
 #pragma once
 
 // Links the copy of a task back to its original. A copy is created when a user replays a finished
-// task or edits a dead letter. The copy's id consists of the original's id, one of the marks below,
-// any text, a hyphen, and the original's sequence.
+// task. The copy's id consists of the original's id, one of the marks below, any text, a hyphen,
+// and the original's sequence. Only stored tasks still have kEditMark, since an edit is a redrive.
 //
 // Pure functions; any thread.
 
