@@ -27,7 +27,8 @@ sluice_library(sluice_cli
     remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
       remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
       remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
-      remote/backlog_messages.cc remote/erase.cc remote/erasure_watch.cc remote/lost_settings.cc remote/queue_option_flags.cc remote/queue_progress.cc
+      remote/backlog_messages.cc remote/erase.cc remote/erasure_watch.cc
+    remote/header_flags.cc remote/letter_edit_flags.cc remote/lost_settings.cc remote/queue_option_flags.cc remote/queue_progress.cc
       remote/body_flags.cc remote/keys.cc remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
       remote/jobs.cc remote/moved_target.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
     remote/transfer/call_retries.cc remote/transfer/export_admin.cc remote/transfer/queue_rules.cc

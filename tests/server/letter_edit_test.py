@@ -122,3 +122,27 @@ class Call(EditCase):
         self.edit(self.letters()[0]["id"], url="/new", body=encode(b"xyz"))
         changed = {"relativeUri": "/new", "body": encode(b"xyz"), "headers": before["headers"] | {"Content-Length": "3"}}
         self.assertEqual(self.stored(f"{HOOKS}/tasks/order")["appEngineHttpRequest"], before | changed)
+
+
+class Command(EditCase):
+    def redrive(self, *words: str, code: int = 0) -> str:
+        return str(self.sluice("tasks", "dead-letters", "redrive", "hooks", *words, code=code).stderr)
+
+    def test_each_flag_changes_its_part_of_one_dead_letter(self) -> None:
+        before, _ = self.fail_task(headers={"X-A": "1", "X-B": "2", "X-C": "3"})
+        (self.folder / "body").write_bytes(b"\xff\r\n")
+        self.assertIn("exactly one dead letter", self.redrive("--all", "--method", "PUT", code=2))
+        self.redrive("order", "--url", f"{self.receiver.url}/new", "--method", "PUT", "--header", "X-A: 4", "--remove-header", "X-B", "--body", "@body")
+        self.assertEqual(self.stored(before["name"])["httpRequest"], {
+            "url": f"{self.receiver.url}/new", "httpMethod": "PUT", "body": encode(b"\xff\r\n"),
+            "headers": {"User-Agent": "Google-Cloud-Tasks", "X-A": "4", "X-C": "3"}})
+
+    def test_no_credential_follows_the_url_to_another_host_unless_a_flag_names_it(self) -> None:
+        self.fail_task("token", oidcToken={"serviceAccountEmail": "a@shop.test"})
+        self.fail_task("header", headers={"Authorization": "Bearer hush"})
+        elsewhere = "--url", self.enterContext(Target()).url
+        self.assertIn("token would go to another host", self.redrive("token", *elsewhere, code=1))
+        self.assertIn("Authorization would go to another host", self.redrive("header", *elsewhere, code=1))
+        self.redrive("token", "--url", f"{self.receiver.url}/same-host")
+        self.redrive("header", *elsewhere, "--remove-header", "authorization")
+        self.assertEqual(self.letters(), [])

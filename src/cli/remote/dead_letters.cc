@@ -27,6 +27,7 @@
 #include "cli/remote/commands.h"
 #include "cli/remote/dead_letter_choice.h"
 #include "cli/remote/failure_text.h"
+#include "cli/remote/letter_edit_flags.h"
 
 namespace sluice::cli {
 namespace {
@@ -199,6 +200,7 @@ class DeadLetterCommands {
   bool is_json_ = false;
   bool is_full_ = false;
   Selection selection_;
+  LetterEditFlags edit_;
 };
 
 void DeadLetterCommands::AddNames(CLI::App* command) {
@@ -256,8 +258,9 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
       &DeadLetterCommands::Show);
   AddNames(show);
   for (const char* name : {"LETTER", "--id", "--task"}) show->get_option(name)->expected(1);
-  CLI::App* const redrive = add("redrive", "Return dead letters to their queue as new tasks.",
-                                &DeadLetterCommands::Redrive);
+  CLI::App* const redrive =
+      add("redrive", "Return dead letters to their queue, or one with an edited request.",
+          &DeadLetterCommands::Redrive);
   CLI::App* const removal =
       add("delete", "Delete dead letters and free their task names. This cannot be undone.",
           &DeadLetterCommands::Delete);
@@ -271,6 +274,7 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
     }
     command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
   }
+  edit_.AddTo(redrive);
   for (CLI::App* command : letters.commands()) {
     AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
@@ -408,7 +412,9 @@ CommandResult DeadLetterCommands::Groups() const {
 
 CommandResult DeadLetterCommands::RedriveSelected(
     const requests::ChangeDeadLetters& request) const {
-  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, RedriveLetters(server_, request, is_json_));
+  requests::ChangeDeadLetters edited = request;
+  SLUICE_RETURN_IF_ERROR(edit_.Apply(server_, &edited));
+  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, RedriveLetters(server_, edited, is_json_));
   return ReportChanges(changes);
 }
 

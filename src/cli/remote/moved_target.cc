@@ -18,11 +18,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-std::string OriginOfTarget(std::string_view url) {
-  return absl::AsciiStrToLower(std::string(SplitUrlLeniently(url).prefix)) +
-         core::DestinationOfUrl(url, {});
-}
-
 /// Collects the credentials that an update would keep, each with the ways out.
 class KeptCredentials {
  public:
@@ -77,6 +72,11 @@ class KeptCredentials {
 };
 
 }  // namespace
+
+std::string OriginOfTarget(std::string_view url) {
+  return absl::AsciiStrToLower(std::string(SplitUrlLeniently(url).prefix)) +
+         core::DestinationOfUrl(url, {});
+}
 
 Status CheckNoCredentialMoves(const PublicApi& service, const std::string& name,
                               const ResourcePatch& patch, const TargetFields& fields) {

@@ -23,6 +23,9 @@ struct TargetFields {
   std::string_view audience_flag;
 };
 
+/// The scheme, host and port of a URL, in a form that can be compared.
+[[nodiscard]] std::string OriginOfTarget(std::string_view url);
+
 /// Reads the resource if `patch` sets its URL. Errors: FAILED_PRECONDITION if the scheme, host or
 /// port changes, and a credential would remain that no flag names; those of the read.
 Status CheckNoCredentialMoves(const PublicApi& service, const std::string& name,

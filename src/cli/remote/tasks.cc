@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/names.h"
 #include "base/url_host.h"
@@ -26,9 +25,9 @@
 #include "cli/remote/dead_letters.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/failure_text.h"
+#include "cli/remote/header_flags.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/task_listing.h"
-#include "config/header_options.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -59,18 +58,8 @@ StatusOr<Json> TaskOf(const NewTaskFlags& task, const std::string& queue) {
     PrintError("warning: {}", warning);
   SLUICE_ASSIGN_OR_RETURN(const std::optional<std::string> body, task.body.Read());
   if (body && !body->empty()) request["body"] = absl::Base64Escape(*body);
-  for (const std::string& header : task.headers) {
-    const std::size_t colon = header.find(':');
-    if (colon == 0 || colon == std::string::npos) {
-      return InvalidArgument("--header {}: expected NAME: VALUE", header);
-    }
-    std::string value = header.substr(colon + 1);
-    absl::StripAsciiWhitespace(&value);
-    const std::string name = header.substr(0, colon);
-    request["headers"][name] = value;
-    const std::string warning = config::UnknownHeaderWarning(name);
-    if (!warning.empty()) PrintError("warning: {}", warning);
-  }
+  SLUICE_ASSIGN_OR_RETURN(const auto headers, ParseHeaderFlags(task.headers));
+  if (!headers.empty()) request["headers"] = headers;
   if (!task.oidc_account.empty()) {
     request["oidcToken"] = {{"serviceAccountEmail", task.oidc_account},
                             {"audience", task.oidc_audience}};
