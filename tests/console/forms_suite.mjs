@@ -338,7 +338,7 @@ test('submitting again after a lost response creates no second task, and warns o
   for (const [hash, opener, action, route] of [[pages.queue, 'Create task', 'Create task', '/once'], [pages.taskLetters, 'Edit dead', 'Redrive', '/edited-once']]) {
     await tab.go(hash);
     await tab.press(opener);
-    await loseResponse(tab, '**/tasks');
+    await loseResponse(tab, /\/tasks$|dead-letters:redrive$/);
     await tab.submit(action, {URL: target.url + route}, 'cannot be reached');
     await waitUntil(() => target.to(route).length, () => 'the task is not sent');
     await tab.submit(action);

@@ -294,8 +294,8 @@ test('a finished task is found from the sidebar, read and replayed, and an edite
     await tab.submit('Redrive', {URL: `${target.url}/edited`});
     await drained();
     await search(id);
-    await tab.row(id).getByText('Completed', {exact: true}).waitFor();
-    assert.match((await firstCells(tab, 'Tasks')).join(' '), id === 'order-2' ? /^order-2 hooks$/ : /^(\d+) hooks \1-sluice-edit-\d+ hooks$/);
+    await tab.row(id === 'order-2' ? id : 'A later copy').getByText('Completed', {exact: true}).waitFor();
+    assert.match((await firstCells(tab, 'Tasks')).join(' '), id === 'order-2' ? /^order-2 hooks$/ : /^\d+ hooks \d+ hooks$/);
   }
   assert.equal(target.to('/edited').length, 2);
   assert.equal((await data.explain(queue)).dead_letters, 0);
@@ -309,10 +309,7 @@ test('a finished task is found from the sidebar, read and replayed, and an edite
   await tab.go(pageOf('queue', queue, '&tab=history'));
   await tab.choice('Outcome').selectOption('Failed');
   await tab.press('Replay by key or time');
-  await tab.press('Count');
-  await tab.heading('Replay 1 finished task of all keys?');
-  await tab.says('This leaves out 2 tasks already redriven');
-  await tab.says('This includes 1 task still among the dead letters');
+  await tab.submit('Count', {}, /No finished task matches.* 2 tasks already redriven/);
   await tab.press('Cancel');
   await search('order-4');
   await tab.follow('order-4');

@@ -95,7 +95,6 @@ test('tasks show their key and User-Agent, and a redriven task no longer counts 
   await lost.getByText('1 task', {exact: true}).waitFor();
 
   await tab.go(pageOf('task', `${queue}/tasks/gone-1`));
-  tab.expectErrors(/status of 409/);
   await tab.press('Edit and redrive');
   await tab.submit('Redrive', {Body: 'corrected'});
   await tab.follow('Overview');

@@ -88,14 +88,14 @@ const refuseNewMembers = (tab) => tab.page.route(/dead-letters:|messages:peek/, 
   return member ? route.fulfill({status: 400, json: {error: {message: `${member}: unknown member`}}}) : route.fallback();
 });
 
-test('the dead letters of a queue on an older shard can be shown and edited', async () => {
+test('the dead letters of a queue on an older shard can be shown and redriven from their form', async () => {
   const {data, queue, tab} = await startDeadTasks(1);
   await data.call('POST', `/v2/${queue}:pause`, {});
   tab.expectErrors(/status of 40[09]/);
   await refuseNewMembers(tab);
   await tab.go(pageOf('queue', queue, '&tab=dead-letters'));
   await tab.press('Edit t0');
-  await tab.submit('Redrive', {URL: `${target.url}/edited`});
+  await tab.submit('Redrive');
   const {tasks, dead_letters: letters} = await data.explain(queue);
   assert.deepEqual([tasks, letters], [1, 0]);
 });

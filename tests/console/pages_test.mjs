@@ -20,6 +20,7 @@ import './lists_suite.mjs';
 import './updates_suite.mjs';
 import './status_suite.mjs';
 import './letters_suite.mjs';
+import './task_edit_suite.mjs';
 import './way_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

@@ -172,7 +172,6 @@ test('dead letters are grouped, searched, edited, selected and deleted', async (
   await tab.press('Show all causes');
   await tab.find('BODY 0');
   await tab.heading('1 task');
-  tab.expectErrors(/status of 409/);
   await tab.press('Edit t0');
   await tab.submit('Redrive', {Body: 'right'});
   await waitUntil(() => target.to('/failed/0').at(-1).body === 'right', () => 'the edited task does not arrive');
@@ -225,11 +224,11 @@ test('the edit of a dead letter refuses a change that its queue would override, 
   await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/dead`, httpRequest: {url: `${target.url}/own`}}));
   await data.until(queue, ({dead_letters: letters}) => letters === 1);
   const tab = await open(pageOf('dead-letters', queue));
-  tab.expectErrors(/status of 40[49]/);
+  tab.expectErrors(/status of 400/);
   await tab.press('Edit dead');
-  await tab.submit('Redrive', {URL: `${target.url}/edited`}, /^URL: The queue replaces the path/);
+  await tab.submit('Redrive', {URL: `${target.url}/edited`}, /^URL: the queue replaces the path/);
   await tab.choice('Method').selectOption('PATCH');
-  await tab.submit('Redrive', {URL: `${target.url}/own?edited`}, /^Method: The queue replaces the method/);
+  await tab.submit('Redrive', {URL: `${target.url}/own?edited`}, /^Method: the queue replaces the method/);
   await tab.choice('Method').selectOption('POST');
   await tab.submit('Redrive');
   await waitUntil(() => target.to('/overridden?edited').length, () => 'the edited query is not sent');

@@ -165,7 +165,6 @@ test('a failed row of the history opens the run that failed', async () => {
 test('a dead letter that was edited, or that somebody else has deleted, leaves the selection', async () => {
   const {data, queue} = await startWithDeadTasks('a', 'b', 'c');
   const tab = await open(pageOf('dead-letters', queue), data.server.address);
-  tab.expectErrors(/status of 409/);
   const offered = () => tab.button(/^Delete \d+ selected/).textContent();
   await tab.page.getByLabel('Select this page').check();
   await tab.press('Edit a');

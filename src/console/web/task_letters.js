@@ -1,92 +1,108 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {command, explainQueue, get, optional, query, rows, tasksPath} from './api.js';
+import {call, command, explainQueue, mayHaveArrived, query, rows} from './api.js';
 import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask, prepare} from './dialogs.js';
-import {readKey} from './key_actions.js';
-import {address} from './live.js';
+import {address, warn} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
-import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
-import {count, fieldProblem, fromBase64, idOf, Problem, titleOf} from './text.js';
+import {requestFields} from './queue_actions.js';
+import {count, fieldProblem, fromBase64, idOf, parsePairs, Problem, titleOf, toBase64} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
-/** Leaves room for the mark of a copy within the length of a task id. */
-const ORIGINAL_ID_MAX = 400;
+const GONE = 'This dead letter no longer exists. Someone may have redriven or deleted it.';
+const NAME_TAKEN = 'A waiting task has the same name.';
+const COPIED = 'A replay has already copied this task.';
+/** The server sets these headers itself, so the form leaves them out. */
+const OWN_HEADER = /^(user-agent|content-length)$/i;
 
 /** @param {string} queue @param {string} id */
 async function readLetter(queue, id) {
   const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
-  if (!letter) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
+  if (!letter) throw new Problem(GONE);
   return letter;
 }
 
-/** Creates the task that replaces a dead letter, under the same name. A generated id cannot be used again, so that task gets an
- * id which the server links to the original.
- * @param {TaskCreation} creation @param {Admin.DeadLetter} letter @param {import('./api.js').Json} httpRequest */
-async function createSuccessor(creation, letter, httpRequest) {
-  const {queue} = creation;
-  /** @param {string} name */
-  const create = (name) => creation.create({name, httpRequest, dispatchDeadline: letter.dispatch_deadline});
-  const createIfFree = () =>
-    create(letter.name).catch((error) => {
-      if (error.status !== 409) throw error;
-    });
-  // If someone has deleted the dead letter while the form was open, its name is free and would not stop us.
-  await readLetter(queue, letter.id);
-  // The first try has the server check the request, so that a refused form leaves the name reserved.
-  const created = await createIfFree();
-  if (created) return created;
-  await command('dead-letters:unlock', {queue, id: letter.id});
-  const from = letter.redriven_from && letter.redriven_from !== letter.name ? `-sluice-from-${idOf(letter.redriven_from)}` : '';
-  return (await createIfFree()) ?? create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit${from}-${letter.id}`);
+/** Gives an edited text the line ends of its original, which a form has turned into LF. @param {string} edited @param {string} original */
+function withLineEndsOf(edited, original) {
+  const [before, after] = [original, edited].map((text) => text.split(/\r\n?|\n/));
+  const ends = original.match(/\r\n?|\n/g) ?? [];
+  const shorter = Math.min(before.length, after.length) - 1;
+  // Only the line ends between the first and the last change are in doubt.
+  let [head, tail] = [0, 0];
+  while (head < shorter && before[head] === after[head]) head += 1;
+  while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail += 1;
+  let middle = ends.slice(head, ends.length - tail);
+  if (new Set(middle).size < 2) {
+    middle = Array(after.length - 1 - head - tail).fill(middle[0] ?? ends[head] ?? ends.at(-1) ?? '\n');
+  } else {
+    const replaced = new Set(before.filter((line, i) => line !== after[i]));
+    if (before.length !== after.length || after.some((line, i) => line !== before[i] && replaced.has(line))) {
+      throw fieldProblem('body', 'This body mixes different line ends, and the form cannot tell which of them your changes keep. If you add or remove lines, change only that one place, or run `sluice tasks dead-letters redrive` with --body-file.');
+    }
+  }
+  const all = [...ends.slice(0, head), ...middle, ...ends.slice(ends.length - tail)];
+  return after.map((line, i) => line + (all[i] ?? '')).join('');
 }
 
-/** Refuses an edit of the URL or method that would have no effect, because the key or the queue replaces what was edited.
- * @param {string} queue @param {Admin.DeadLetter} letter @param {import('./dialogs.js').Values} values */
-async function refuseOverridden(queue, letter, {url, method}) {
-  if (letter.key && url !== letter.url && (await optional(readKey(queue, letter.key)))?.settings?.url) {
-    throw fieldProblem('url', `The key ${letter.key} has a URL, which replaces this one. Change it on the key's page.`);
+/** The members of a redrive for what the user has changed, and for nothing else.
+ * @param {import('./dialogs.js').Field[]} fields @param {import('./dialogs.js').Values} values */
+function changesOf(fields, values) {
+  /** @type {import('./api.js').Json} */
+  const changes = {};
+  for (const {name, value: initial = ''} of fields) {
+    const value = values[name];
+    if (value === initial) continue;
+    if (name === 'headers') {
+      const [before, after] = [initial, value].map((text) => new Map(Object.entries(parsePairs(text))));
+      changes.headers = Object.fromEntries([...after].filter(([header, text]) => before.get(header) !== text));
+      changes.remove_headers = [...before.keys()].filter((header) => !after.has(header));
+    } else {
+      changes[name] = name === 'body' ? toBase64(withLineEndsOf(value, initial)) : value;
+    }
   }
-  const {httpMethod, uriOverride: uri} = (await optional(get(tasksPath(queue)))).httpTarget ?? {};
-  /** @param {string} field @param {string} part */
-  const problem = (field, part) => fieldProblem(field, `The queue replaces the ${part} of every task. Change the queue's HTTP target instead.`);
-  if (httpMethod && method !== letter.method && method !== httpMethod) throw problem('method', 'method');
-  if (!uri || uri.uriOverrideEnforceMode === 'IF_NOT_EXISTS' || !URL.canParse(letter.url)) return;
-  const [before, after] = [new URL(letter.url), new URL(url)];
-  if (uri.scheme && after.protocol !== before.protocol) throw problem('url', 'scheme');
-  if (uri.host && after.hostname !== before.hostname) throw problem('url', 'host');
-  if (uri.port && after.port !== before.port) throw problem('url', 'port');
-  if (uri.pathOverride?.path && after.pathname !== before.pathname) throw problem('url', 'path');
-  if (uri.queryOverride?.queryParams && after.search !== before.search) throw problem('url', 'query');
+  return changes;
 }
 
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
   const letter = await prepare(readLetter(queue, id));
-  const text = fromBase64(letter.body)?.replace(/\r\n?/g, '\n');
-  if (!/^https?:/i.test(letter.url) || letter.has_token || text === undefined) {
-    throw new Problem('The console cannot edit this task, because it has a binary body, a token or an App Engine target. You can still redrive it unchanged.');
-  }
-  /** Kept, so that submitting again after a failed deletion creates no second task. @type {import('./api.js').Json | undefined} */
-  let created;
-  const creation = new TaskCreation(queue);
+  const text = fromBase64(letter.body ?? '');
+  const headers = Object.fromEntries(Object.entries(letter.headers ?? {}).filter(([name]) => !OWN_HEADER.test(name)));
+  // An input for URLs would trim the URL, and refuse the path of an App Engine task.
+  const fields = requestFields({method: letter.method, url: letter.url, headers, text: text ?? ''})
+    .filter(({name}) => name !== 'body' || text !== null)
+    .map((field) => ({...field, type: undefined, apiName: field.name}));
+  const oidcToken = letter.has_token ? {serviceAccountEmail: "the task's service account"} : undefined;
+  const before = {url: letter.url.startsWith('/') ? '' : letter.url, headers, oidcToken};
+  let isResponseLost = false;
   return ask({
     title: `Edit and redrive ${titleOf(letter)}`,
     action: 'Redrive',
-    text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
-    fields: [...requestFields({...letter, text}), ...moveFields(letter)],
+    text: 'This puts the task back into its queue. Whatever you do not change stays as it is, including its webhook-id.',
+    notes: [
+      text === null ? 'The body is not text, so this form cannot show it. It stays as it is.' : '',
+      text?.includes('\r') ? 'The body has CR or CRLF line ends, which this form does not show. They are kept.' : '',
+      Object.values(headers).some((value) => value !== value.trim()) ? 'The spaces around the value of a header are kept, unless you edit that value.' : '',
+    ].filter(Boolean),
+    fields: [...fields, ...moveFields(before)],
     async submit(values) {
-      if (!created) await refuseOverridden(queue, letter, values);
-      // A form changes line breaks, so a body that was not edited keeps its bytes.
-      const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
-      if (!created) checkMove('url', values, letter, httpRequest);
-      // In this order, a failure in between leaves a duplicate rather than nothing.
-      created ??= (await creation.earlier()) ?? (await createSuccessor(creation, letter, httpRequest));
-      await command('dead-letters:delete', {queue, ids: [id], replaced: true});
-      then?.(created.name);
-      return `Redrove ${idOf(letter.name)}${created.name === letter.name ? '' : ` as the task ${idOf(created.name)}`}.`;
+      checkMove('url', values, before, {url: values.url, headers: parsePairs(values.headers), oidcToken}, '`sluice tasks create` instead of this edit');
+      // `command` would leave out a body that has been emptied.
+      /** @type {Admin.DeadLettersRedriven} */
+      const done = await call('POST', '/admin/v1/dead-letters:redrive', {queue, ids: [id], ...changesOf(fields, values)}).catch((error) => {
+        isResponseLost ||= mayHaveArrived(error);
+        throw error;
+      });
+      if (done.name_taken.length) throw new Problem(NAME_TAKEN);
+      if (done.already_replayed) throw new Problem(COPIED);
+      if (!done.redriven && !isResponseLost) throw new Problem(GONE);
+      const name = done.tasks[0]?.name;
+      then?.(name);
+      if (name) return `Redrove ${idOf(letter.name)}${name === letter.name ? '' : ` as the task ${idOf(name)}`}.`;
+      warn('The dead letter is gone, most likely because the first submission had arrived. Later changes to the form were not applied.');
+      return '';
     },
   });
 }
@@ -135,9 +151,9 @@ export const taskLetters = (queue, then, key = '') => ({
   select: ({filter, through}, cause) => (through ? {filter, cause, through} : null),
   async redrive(which) {
     const done = await command('dead-letters:redrive', {queue, ...which});
-    const left = done.name_taken.length;
+    const [taken, copied] = [done.name_taken.length, done.already_replayed?.length ?? 0];
     if (done.redriven) then?.(done.tasks[0].name);
-    return {count: done.redriven, refused: left, why: 'A waiting task has the same name.'};
+    return {count: done.redriven, refused: taken + copied, why: [taken && NAME_TAKEN, copied && COPIED].filter(Boolean).join(' ')};
   },
   async remove(which) {
     const done = await command('dead-letters:delete', {queue, ...which});
@@ -145,5 +161,5 @@ export const taskLetters = (queue, then, key = '') => ({
     return {count: done.deleted, only: done.deleted === 1 ? idOf(done.deleted_tasks[0]) : ''};
   },
   edit: (id) => edit(queue, id, then),
-  editNeeds: ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete', 'cloudtasks.tasks.create'],
+  editNeeds: ['sluice.deadLetters.redrive', 'cloudtasks.tasks.create'],
 });
