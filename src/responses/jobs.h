@@ -52,13 +52,18 @@ struct Job {
   std::uint64_t runs_succeeded = 0;
   std::uint64_t runs_failed = 0;
   std::optional<std::string> last_success_time;
+  /// When the last attempt ended, if it failed.
+  std::optional<std::string> last_failure_time;
   std::optional<std::uint64_t> runs_skipped;
+  /// The runs that a pause has ended before their next attempt, if any.
+  std::optional<std::uint64_t> runs_cancelled;
   std::optional<std::vector<JobSkip>> skips;
   /// The header lines that apply. Only `explain` returns them.
   std::optional<std::vector<HeaderLine>> header_lines;
   SLUICE_RESPONSE_FIELDS(name, now, status, summary, description, schedule, time_zone, method, url,
                          topic, next_runs, attempts, warnings, runs_succeeded, runs_failed,
-                         last_success_time, runs_skipped, skips, header_lines);
+                         last_success_time, last_failure_time, runs_skipped, runs_cancelled, skips,
+                         header_lines);
 };
 
 /// `jobs:preview`

@@ -58,6 +58,10 @@ std::pair<const char*, std::string> JobStatusAndSummary(const core::Job& job) {
                                    TimeText(due))};
   }
   const std::uint64_t count = progress.consecutive_failures;
+  if (count == 0) {
+    return {"FAILING",
+            fmt::format("the last attempt failed ({}), and a pause cancelled its run", cause)};
+  }
   return {"FAILING", fmt::format("the last {} failed ({})",
                                  count > 1 ? fmt::format("{} runs", count) : "run", cause)};
 }
@@ -71,6 +75,12 @@ std::vector<std::string> NextJobRuns(const core::JobDefinition& job, std::option
     if (times.size() == count) break;
   }
   return times;
+}
+
+/// Only a pause ends a run that has neither succeeded nor failed.
+std::uint64_t CountCancelledRuns(const core::JobProgress& progress) {
+  return progress.runs_begun - progress.runs_succeeded - progress.runs_failed -
+         progress.runs.size();
 }
 
 /// Includes the skips of a pause or of retries, which are recorded only when those end.
@@ -103,6 +113,10 @@ responses::Job JobRow(const core::Job& job) {
       .runs_succeeded = job.progress.runs_succeeded,
       .runs_failed = job.progress.runs_failed,
       .runs_skipped = std::reduce(skipped.begin(), skipped.end())};
+  if (const std::uint64_t cancelled = CountCancelledRuns(job.progress); cancelled > 0)
+    row.runs_cancelled = cancelled;
+  if (const auto& all = job.progress.outcomes; !all.empty() && all.back().status.code != 0)
+    row.last_failure_time = TimeText(all.back().end_time);
   std::tie(row.status, row.summary) = JobStatusAndSummary(job);
   if (const core::HttpRequest* const request = job.definition->request()) {
     row.method = core::MethodName(request->method);

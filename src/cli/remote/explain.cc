@@ -223,8 +223,9 @@ void PrintJob(const responses::Job& job) {
             job.url.value_or(job.topic.value_or("")));
   PrintHeaderLines(job.header_lines);
   PrintLine("  schedule \"{}\" in {}", job.schedule, job.time_zone);
-  PrintLine("  {} succeeded, {} failed, {} skipped", Counted(job.runs_succeeded, "run"),
-            job.runs_failed, job.runs_skipped.value_or(0));
+  PrintLine("  {} succeeded, {} failed, {} skipped{}", Counted(job.runs_succeeded, "run"),
+            job.runs_failed, job.runs_skipped.value_or(0),
+            job.runs_cancelled ? fmt::format(", {} cancelled", *job.runs_cancelled) : "");
   if (!job.next_runs.empty()) PrintLine("  next runs:");
   for (const std::string& time : job.next_runs) PrintLine("    {}", time);
   if (!job.attempts.empty()) PrintLine("  last attempts:");

@@ -113,7 +113,7 @@ const jobView = (job) => [
     facts([
       ['Schedule', `${job.schedule} (${job.time_zone})`],
       ['Target', job.topic ? link('topic', job.topic) : job.url && requestLine(job.method ?? '', job.url)],
-      ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed, ${count(job.runs_skipped)} skipped`],
+      ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed, ${count(job.runs_skipped)} skipped${job.runs_cancelled ? `, ${count(job.runs_cancelled)} cancelled` : ''}`],
       ['Last success', ago(job.last_success_time, job.now)],
     ]),
   ),
