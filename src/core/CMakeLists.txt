@@ -20,6 +20,7 @@ sluice_library(sluice_core
     messages/batch.cc
     messages/causes.cc
     messages/dead_letter_counts.cc
+    messages/letter_copies.cc
     messages/dead_letters.cc
     messages/delivery.cc
     messages/delivery_journal.cc

@@ -54,11 +54,16 @@ struct Message {
   std::optional<std::vector<FailedPush>> push_failures;
   /// The id that the message has got as a dead letter or from a redrive, if the server remembers.
   std::optional<std::string> new_id;
-  /// If the message is a redriven dead letter, the only subscription that has got it. Only
-  /// messages:tail returns it, and only if the server remembers.
+  /// If the message is a redriven dead letter, the only subscription that has got it. It is
+  /// missing if the server does not remember.
   std::optional<std::string> redriven_to;
+  /// For a dead letter in a backlog, what its copies in other subscriptions mean for this one.
+  /// - HELD_ELSEWHERE: it is a duplicate, because it counts in another subscription.
+  /// - REDRIVEN: it is a duplicate, because it has been redriven.
+  /// - MAYBE_REDRIVEN: another copy is gone, and the server does not remember why.
+  std::optional<std::string> copy;
   SLUICE_RESPONSE_FIELDS(message_id, publish_time, ordering_key, data, attributes, failures,
-                         summary, waits, receiver, push_failures, new_id, redriven_to);
+                         summary, waits, receiver, push_failures, new_id, redriven_to, copy);
 };
 
 struct Retention {
@@ -152,6 +157,9 @@ struct Subscription {
   /// Up to ten subscriptions that are known to have dead letters in this backlog. The overview sets
   /// it, perhaps to an empty list, for each subscription that may hold dead letters.
   std::optional<std::vector<std::string>> dead_letters_of;
+  /// How many messages of the backlog are dead letters that count in another subscription or have
+  /// been redriven, if any.
+  std::optional<std::uint64_t> duplicate_dead_letters;
   // The remaining fields are used as in Queue.
   std::optional<std::uint64_t> rank;
   std::optional<std::uint64_t> position;
@@ -159,8 +167,8 @@ struct Subscription {
   SLUICE_RESPONSE_FIELDS(name, topic, now, summary, waits, warnings, backlog, leased, waiting,
                          retention, receiver_count, status, since_start, receivers,
                          oldest_unacked_time, push, dead_letters, push_failures, message,
-                         failing_message, blocking_message, ordering, dead_letters_of, rank,
-                         position, shard);
+                         failing_message, blocking_message, ordering, dead_letters_of,
+                         duplicate_dead_letters, rank, position, shard);
 };
 
 /// `messages:peek`
@@ -187,7 +195,10 @@ struct MessageGroup {
   std::string first_publish_time;
   std::string last_publish_time;
   Message example;
-  SLUICE_RESPONSE_FIELDS(source, text, count, first_publish_time, last_publish_time, example);
+  /// How many of them may have been redriven from another subscription, if any.
+  std::optional<std::uint64_t> maybe_redriven;
+  SLUICE_RESPONSE_FIELDS(source, text, count, first_publish_time, last_publish_time, example,
+                         maybe_redriven);
 };
 
 /// `messages:groups`

@@ -61,13 +61,15 @@ struct SubscriptionOverview {
   std::vector<std::string> projects;
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
+  /// The sum of this field of the subscriptions, unless it is zero.
+  std::optional<std::uint64_t> duplicate_dead_letters;
   std::vector<Subscription> subscriptions;
   std::vector<Loss> losses;
   std::vector<SpaceHolder> space;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
-  SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, subscriptions, losses, space,
-                         next_page_token, unavailable_shards);
+  SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, duplicate_dead_letters,
+                         subscriptions, losses, space, next_page_token, unavailable_shards);
 };
 
 /// Tells a test how to go on when the server runs on virtual time.

@@ -370,7 +370,9 @@ struct PeekMessages {
   Loose loose;
   /// Selects the dead letters that came from the subscription with this full name.
   std::optional<std::string> source;
-  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter, loose, source);
+  /// Leaves out the dead letters that count in another subscription or have been redriven.
+  std::optional<bool> distinct;
+  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter, loose, source, distinct);
 };
 
 /// `messages:tail`
@@ -381,7 +383,9 @@ struct TailMessages {
   PageSize page_size;
   MessageText filter;
   Loose loose;
-  SLUICE_RESPONSE_FIELDS(topic, after, page_size, filter, loose);
+  /// Selects the messages that a subscription with this filter would get.
+  std::optional<std::string> subscription_filter;
+  SLUICE_RESPONSE_FIELDS(topic, after, page_size, filter, loose, subscription_filter);
 };
 
 /// `messages:groups`
@@ -389,7 +393,9 @@ struct GroupMessages {
   SubscriptionField subscription;
   MessageText filter;
   Loose loose;
-  SLUICE_RESPONSE_FIELDS(subscription, filter, loose);
+  /// Leaves out the dead letters that count in another subscription or have been redriven.
+  std::optional<bool> distinct;
+  SLUICE_RESPONSE_FIELDS(subscription, filter, loose, distinct);
 };
 
 /// `messages:redrive`, `messages:delete`, `messages:set-aside` and `messages:retry`
@@ -407,7 +413,15 @@ struct ChangeMessages {
   std::optional<std::string> published_before;
   /// The value of through from messages:groups. It leaves out what that call has not read.
   std::optional<std::string> through;
-  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, loose, all, published_before, through);
+  /// Leaves out the dead letters that count in another subscription or have been redriven.
+  std::optional<bool> distinct;
+  /// Also redrives dead letters that have been redriven before. Only messages:redrive accepts it.
+  std::optional<bool> again;
+  /// Says that the caller has published these dead letters again itself, so that their copies in
+  /// other subscriptions count as redriven. Only messages:delete accepts it.
+  std::optional<bool> replaced;
+  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, loose, all, published_before, through,
+                         distinct, again, replaced);
 };
 
 /// `messages:erase`

@@ -52,6 +52,20 @@ responses::Message MessageResponse(const core::MessageExplanation& message, Time
     if (wait.reason == kDeadLettered || wait.reason == kRedriven)
       result.new_id = fmt::to_string(wait.other);
   }
+  if (message.redriven_to) result.redriven_to = message.redriven_to->ToString();
+  switch (message.copy) {
+    case core::LetterCopy::kOnly:
+      break;
+    case core::LetterCopy::kMaybeRedriven:
+      result.copy = "MAYBE_REDRIVEN";
+      break;
+    case core::LetterCopy::kHeldElsewhere:
+      result.copy = "HELD_ELSEWHERE";
+      break;
+    case core::LetterCopy::kRedriven:
+      result.copy = "REDRIVEN";
+      break;
+  }
   if (message.holder) result.receiver = ReceiverResponse(*message.holder);
   if (!message.push_failures.empty()) {
     result.push_failures = FailedPushesOf(message.push_failures, access.responses);

@@ -171,6 +171,7 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
   result.waits = ReasonsOfWaits(e.waits, now);
   result.warnings = WarningsOf(e, now);
   result.backlog = stats.backlog;
+  if (stats.duplicate_letters > 0) result.duplicate_dead_letters = stats.duplicate_letters;
   result.leased = stats.leased;
   result.waiting = stats.held - stats.leased;
   result.retention = RetentionOf(e.resource.config.retention, e.retention);

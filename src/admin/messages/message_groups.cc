@@ -19,10 +19,11 @@ namespace {
 
 class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
  public:
-  BacklogGrouping(SubscriptionName name, TextFilter filter, const MessageCall& call,
-                  Respond respond)
+  BacklogGrouping(SubscriptionName name, TextFilter filter, bool is_distinct,
+                  const MessageCall& call, Respond respond)
       : name_(std::move(name)),
         filter_(std::move(filter)),
+        is_distinct_(is_distinct),
         call_(call),
         respond_(std::move(respond)) {}
 
@@ -37,6 +38,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
  private:
   struct Group {
     std::uint64_t count = 0;
+    std::uint64_t maybe_redriven = 0;
     Time first_time;
     Time last_time;
     responses::Message example;
@@ -50,7 +52,9 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
       }
       ++count_read_;
       bytes_read_ += message.bytes();
-      if (MessageMatches(filter_, message) && !Count(each, message)) return Finish(false);
+      const bool is_selected =
+          !(is_distinct_ && each.is_duplicate()) && MessageMatches(filter_, message);
+      if (is_selected && !Count(each, message)) return Finish(false);
       last_read_ = each.id;
     }
     if (page.next_after == 0 || page.next_after == page.topic_end) return Finish(true);
@@ -67,6 +71,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
     if (groups_.size() == kMessageGroupsMax && !groups_.contains(key)) return false;
     Group& group = groups_[key];
     group.last_time = message.batch.publish_time;
+    if (explanation.copy == core::LetterCopy::kMaybeRedriven) ++group.maybe_redriven;
     if (++group.count > 1) return true;
     group.first_time = message.batch.publish_time;
     const bool has_room = example_bytes_ + message.bytes() <= kPeekBytesMax;
@@ -90,6 +95,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
                       .first_publish_time = TimeText(group.first_time),
                       .last_publish_time = TimeText(group.last_time),
                       .example = std::move(group.example)});
+      if (group.maybe_redriven > 0) list.back().maybe_redriven = group.maybe_redriven;
     }
     responses::MessageGroups result{count, is_complete, std::move(list)};
     if (count > 0) result.through = fmt::to_string(last_read_);
@@ -98,6 +104,7 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
 
   const SubscriptionName name_;
   const TextFilter filter_;
+  const bool is_distinct_;
   const MessageCall call_;
   const Respond respond_;
   std::map<std::string, Group> groups_;  // by source; empty: none
@@ -111,7 +118,8 @@ Status StartGrouping(std::string_view body, const MessageCall& call, const Respo
   requests::GroupMessages fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
-  std::make_shared<BacklogGrouping>(std::move(name), TextFilter::Of(fields), call, respond)
+  std::make_shared<BacklogGrouping>(std::move(name), TextFilter::Of(fields),
+                                    fields.distinct.value_or(false), call, respond)
       ->Read(0);
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "admin/explain/message_details.h"
+#include "core/messages/filter.h"
 
 namespace sluice::admin {
 namespace {
@@ -39,7 +40,10 @@ struct MessageQuery {
   std::optional<core::MessageId> after;
   std::size_t page_size = 0;
   TextFilter filter;
-  std::optional<SubscriptionName> source;  // only a peek has it
+  // Only a peek has the next two, and only a tail the last.
+  std::optional<SubscriptionName> source;
+  bool is_distinct = false;
+  core::MessageFilter subscription_filter;
 
   template <typename Fields>
   static StatusOr<MessageQuery> Parse(const Fields& fields, std::size_t page_size_default) {
@@ -50,10 +54,17 @@ struct MessageQuery {
     query.filter = TextFilter::Of(fields);
     return query;
   }
-  [[nodiscard]] bool is_search() const { return !filter.empty() || source.has_value(); }
+  [[nodiscard]] bool is_search() const {
+    return !filter.empty() || source.has_value() || is_distinct ||
+           !subscription_filter.matches_everything();
+  }
   [[nodiscard]] std::size_t step() const { return is_search() ? kMessagesPerStep : page_size; }
   [[nodiscard]] bool Selects(const core::BatchedMessage& message) const {
-    return (!source || SourceOfLetter(message.view()) == source) && MessageMatches(filter, message);
+    const core::MessageView view = message.view();
+    return (!source || SourceOfLetter(view) == source) &&
+           subscription_filter.Matches(
+               [&view](std::string_view key) { return view.FindAttribute(key); }) &&
+           MessageMatches(filter, message);
   }
 };
 
@@ -78,7 +89,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
     for (const core::MessageExplanation& each : page.messages) {
       const core::BatchedMessage message{each.sequence, *each.batch, each.id};
       if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
-      if (query_.Selects(message)) {
+      if (!(query_.is_distinct && each.is_duplicate()) && query_.Selects(message)) {
         if (!room_.Take(message)) return Finish(last_read_);
         found_.push_back(MessageResponse(each, call_.now(), {ResponseAccess::kDenied, true}));
       }
@@ -118,6 +129,7 @@ Status StartPeek(std::string_view body, const MessageCall& call, const Respond& 
   if (fields.source) {
     SLUICE_ASSIGN_OR_RETURN(query.source, SubscriptionName::Parse(*fields.source));
   }
+  query.is_distinct = fields.distinct.value_or(false);
   std::make_shared<BacklogSearch>(std::move(name), query, call, respond)
       ->Read(query.after.value_or(0));
   return absl::OkStatus();
@@ -157,7 +169,11 @@ Status StartTail(std::string_view body, const MessageCall& call, const Respond& 
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   if (fields.topic.empty()) return InvalidArgument("topic: is required, as a string");
   SLUICE_ASSIGN_OR_RETURN(TopicName name, TopicName::Parse(fields.topic));
-  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(fields, kTailPageDefault));
+  SLUICE_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kTailPageDefault));
+  StatusOr<core::MessageFilter> wanted =
+      core::MessageFilter::Parse(fields.subscription_filter.value_or(""));
+  if (!wanted.ok()) return InvalidArgument("subscription_filter: {}", Message(wanted.status()));
+  query.subscription_filter = *std::move(wanted);
   call.Submit(engine::TailMessages{std::move(name), query.after, query.step()},
               [query, respond](const MessageReply& reply) {
                 if (!reply.ok()) return respond(ErrorResponse(reply.status()));

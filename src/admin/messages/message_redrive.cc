@@ -83,7 +83,8 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
       by_source_.erase(by_source_.begin());
       return BeginSource();
     }
-    core::RedriveRequest request{context_.incarnation, source(), topic_, checked_, {}};
+    core::RedriveRequest request{context_.incarnation, source(), topic_, checked_, {},
+                                 context_.repeats};
     std::size_t bytes = 0;
     for (const core::BatchedMessage& letter : letters()) {
       bytes += letter.bytes();
@@ -151,6 +152,11 @@ void RemovalTally::Add(core::MessageId id, core::RemovalOutcome outcome,
       break;
     case core::RemovalOutcome::kFiltered:
       Refuse(id, filtered);
+      break;
+    case core::RemovalOutcome::kAlreadyRedriven:
+      Refuse(id,
+             "it has already been redriven; to send it a second time, pass --again, or \"again\": "
+             "true in the API");
       break;
   }
 }

@@ -50,6 +50,7 @@ struct RedriveContext {
   core::Incarnation incarnation = 0;
   PermissionCheck allows;
   RemovalTally* tally = nullptr;  // Must stay valid until `done` is called.
+  bool repeats = false;           // As in core::RedriveRequest.
 };
 
 /// Redrives `letters`, and records the outcome of each in `context.tally`. Then calls `done` with

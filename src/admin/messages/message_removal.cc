@@ -88,11 +88,12 @@ class BacklogChange : public std::enable_shared_from_this<BacklogChange> {
       pending_.assign(chosen.begin(), chosen.end());
       return ChangePending();
     }
-    RedriveLetters({call_, selection_.subscription(), incarnation_, allows_, &tally_}, chosen,
-                   [self = shared_from_this()](const Status& status) {
-                     if (!status.ok()) return self->Fail(status);
-                     self->Read();
-                   });
+    RedriveLetters(
+        {call_, selection_.subscription(), incarnation_, allows_, &tally_, selection_.repeats()},
+        chosen, [self = shared_from_this()](const Status& status) {
+          if (!status.ok()) return self->Fail(status);
+          self->Read();
+        });
   }
 
   void ChangePending() {
@@ -123,7 +124,8 @@ class BacklogChange : public std::enable_shared_from_this<BacklogChange> {
     if (action_ == BacklogAction::kRetry) {
       return engine::RetryMessages{name, incarnation_, std::move(sequences)};
     }
-    return engine::DeleteMessages{name, incarnation_, std::move(sequences)};
+    return engine::DeleteMessages{name, incarnation_, std::move(sequences),
+                                  selection_.are_replaced()};
   }
 
   void Count(const engine::MessageResult& result) {
@@ -198,6 +200,10 @@ void StartChange(BacklogAction action, std::string_view body, const MessageCall&
                  const Respond& respond, PermissionCheck allows = nullptr) {
   StatusOr<MessageSelection> selection = MessageSelection::Parse(body);
   if (!selection.ok()) return respond(ErrorResponse(selection.status()));
+  if (selection->repeats() && action != BacklogAction::kRedrive)
+    return respond(ErrorResponse(InvalidArgument("again: only messages:redrive accepts it")));
+  if (selection->are_replaced() && action != BacklogAction::kDelete)
+    return respond(ErrorResponse(InvalidArgument("replaced: only messages:delete accepts it")));
   std::make_shared<BacklogChange>(action, *std::move(selection), call, std::move(allows), respond)
       ->Read();
 }

@@ -33,6 +33,9 @@ StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(selection.subscription_, ParseSubscription(fields.subscription));
   const bool is_all = fields.all.value_or(false);
   selection.filter_ = TextFilter::Of(fields);
+  selection.is_distinct_ = fields.distinct.value_or(false);
+  selection.repeats_ = fields.again.value_or(false);
+  selection.are_replaced_ = fields.replaced.value_or(false);
   if (fields.source) {
     if (fields.source->empty()) {
       return InvalidArgument("source: is empty; select messages without a source by ids or filter");
@@ -79,7 +82,8 @@ std::vector<core::BatchedMessage> MessageSelection::Choose(const core::MessagePa
   std::vector<core::BatchedMessage> chosen;
   for (const core::MessageExplanation& each : page.messages) {
     core::BatchedMessage message{each.sequence, *each.batch, each.id};
-    if (Selects(message)) chosen.push_back(std::move(message));
+    if (!(is_distinct_ && each.is_duplicate()) && Selects(message))
+      chosen.push_back(std::move(message));
   }
   after_ = page.next_after;
   is_finished_ = after_ == 0 || after_ >= *end_;

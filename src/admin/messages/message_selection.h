@@ -28,6 +28,9 @@ class MessageSelection {
   static StatusOr<MessageSelection> Parse(std::string_view body);
 
   [[nodiscard]] const SubscriptionName& subscription() const { return subscription_; }
+  /// The request's fields `again` and `replaced`.
+  [[nodiscard]] bool repeats() const { return repeats_; }
+  [[nodiscard]] bool are_replaced() const { return are_replaced_; }
   /// Returns the command that reads the next page, or nullopt after the last page.
   [[nodiscard]] std::optional<engine::PeekMessages> NextRead() const;
   /// Returns the selected messages of the page that NextRead asked for. A message is never selected
@@ -46,6 +49,9 @@ class MessageSelection {
   TextFilter filter_;
   std::optional<Time> published_before_;
   core::MessageId through_ = std::numeric_limits<core::MessageId>::max();
+  bool is_distinct_ = false;
+  bool repeats_ = false;
+  bool are_replaced_ = false;
 
   core::MessageId after_ = 0;
   std::optional<core::MessageId> end_;  // The end of the topic when the first page was read.

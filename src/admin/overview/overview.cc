@@ -86,8 +86,10 @@ Rank RankOf(Order order, const NamedStats& row, Time now) {
 /// The topics to which subscriptions send dead letters.
 using LetterTopics = std::set<TopicName>;
 
+/// Duplicates do not count.
 bool HoldsDeadLetters(const SubscriptionStats& row, const LetterTopics& topics) {
-  return row.has_dead_letters || (row.backlog > 0 && topics.contains(row.topic));
+  return row.backlog > row.duplicate_letters &&
+         (row.has_dead_letters || topics.contains(row.topic));
 }
 
 Rank RankOf(Order order, const SubscriptionStats& row, const LetterTopics& topics) {
@@ -404,6 +406,9 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
         if (request.has_dead_letters && !HoldsDeadLetters(row, topics)) return false;
         page.backlog += row.backlog;
         page.leased += row.leased;
+        if (row.duplicate_letters > 0)
+          page.duplicate_dead_letters =
+              page.duplicate_dead_letters.value_or(0) + row.duplicate_letters;
         return true;
       });
   SetHead(request, selection, engine_, removals_, &page);

@@ -115,6 +115,9 @@ responses::SubscriptionOverview MergeOverviews(
   for (const auto& [shard, page] : pages) {
     merged.backlog += page.backlog;
     merged.leased += page.leased;
+    if (page.duplicate_dead_letters)
+      merged.duplicate_dead_letters =
+          merged.duplicate_dead_letters.value_or(0) + *page.duplicate_dead_letters;
   }
   return merged;
 }

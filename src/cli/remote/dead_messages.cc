@@ -67,8 +67,8 @@ void PrintDeadMessage(const responses::Message& message) {
 /// A redrive or delete, which may take several calls. Adds up their responses.
 class DeadMessageChange {
  public:
-  DeadMessageChange(const DeadMessageStore* store, bool is_redrive, bool is_json)
-      : store_(*store), is_redrive_(is_redrive), is_json_(is_json) {}
+  DeadMessageChange(const DeadMessageStore* store, bool is_redrive, bool repeats, bool is_json)
+      : store_(*store), is_redrive_(is_redrive), repeats_(repeats), is_json_(is_json) {}
 
   Status ByIds(const std::vector<std::string>& texts) {
     std::set<std::uint64_t> ids;
@@ -134,13 +134,14 @@ class DeadMessageChange {
   }
 
   /// Returns the number of messages that the call changed.
-  StatusOr<std::uint64_t> Call(const requests::ChangeMessages& request) {
+  StatusOr<std::uint64_t> Call(requests::ChangeMessages request) {
     if (!is_redrive_) {
       SLUICE_ASSIGN_OR_RETURN(const auto response, PostAdmin<responses::MessagesDeleted>(
                                                        store_.server, "messages:delete", request,
                                                        /*has_timeout=*/false));
       return Count(response.deleted, response.not_found);
     }
+    if (repeats_) request.again = true;
     SLUICE_ASSIGN_OR_RETURN(const auto response,
                             PostAdmin<responses::MessagesRedriven>(
                                 store_.server, "messages:redrive", request, /*has_timeout=*/false));
@@ -160,6 +161,7 @@ class DeadMessageChange {
 
   const DeadMessageStore& store_;
   const bool is_redrive_;
+  const bool repeats_;
   const bool is_json_;
   std::vector<std::string> not_found_;
   std::vector<responses::RefusedMessage> refused_;
@@ -192,6 +194,7 @@ class DeadMessageCommands {
   std::vector<std::string> ids_;
   std::uint64_t limit_ = kUnlimited;
   bool is_all_ = false;
+  bool repeats_ = false;
   bool is_json_ = false;
 };
 
@@ -230,6 +233,7 @@ void DeadMessageCommands::AddTo(Registry& subscriptions) {
                                 &DeadMessageCommands::Redrive);
   redrive->footer(
       "Other subscriptions of the topic get the messages only if they later seek back.");
+  redrive->add_flag("--again", repeats_, "Also send dead letters that have already been redriven");
   CLI::App* const removal =
       add("delete", "Delete dead letters. This cannot be undone.", &DeadMessageCommands::Delete);
   for (CLI::App* command : {redrive, removal}) {
@@ -309,7 +313,7 @@ CommandResult DeadMessageCommands::Change(bool is_redrive) const {
         "select dead letters in one way: by ID, by --group and --search, or with --all");
   }
   SLUICE_ASSIGN_OR_RETURN(const DeadMessageStore store, OpenStore());
-  DeadMessageChange change(&store, is_redrive, is_json_);
+  DeadMessageChange change(&store, is_redrive, repeats_, is_json_);
   Status status = ids_.empty() ? change.BySources() : change.ByIds(ids_);
   if (!status.ok() && change.count() == 0) return status;
   const ExitCode code = change.Finish();

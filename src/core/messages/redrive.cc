@@ -7,6 +7,7 @@
 #include "base/dead_letter_attributes.h"
 #include "core/messages/causes.h"
 #include "core/messages/dead_letters.h"
+#include "core/messages/letter_copies.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/maintenance.h"
@@ -147,6 +148,7 @@ void NoteRedrive(SubscriptionState& holder, MessageSequence letter, Subscription
       move = redrive;
   }
   NoteMove(holder, letter, redrive);
+  NoteLetterRedriven(holder.topic, letter);
 }
 
 }  // namespace
@@ -167,6 +169,8 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
     const std::string first = FirstOriginalOf(letter.view(), request.topic);
     if (is_repeated || !IsInBacklog(*holder, letter.sequence)) {
       report.outcomes.push_back(RemovalOutcome::kNotFound);
+    } else if (!request.repeats && holder->topic.redriven_letters.Contains(letter.sequence)) {
+      report.outcomes.push_back(RemovalOutcome::kAlreadyRedriven);
     } else if (!IsOriginalWanted(*source, letter.view(), first)) {
       report.outcomes.push_back(RemovalOutcome::kFiltered);
     } else {
@@ -187,7 +191,7 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
 StatusOr<RemovalReport> MessageMachine::DeleteMessages(const SubscriptionName& name,
                                                        Incarnation incarnation,
                                                        std::span<const MessageSequence> messages,
-                                                       Time now) {
+                                                       Time now, bool are_replaced) {
   MessageState& s = *state_;
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * holder, FindHolder(s, name, incarnation));
@@ -198,6 +202,7 @@ StatusOr<RemovalReport> MessageMachine::DeleteMessages(const SubscriptionName& n
     const bool is_found = !is_repeated && IsInBacklog(*holder, sequence);
     report.outcomes.push_back(is_found ? RemovalOutcome::kRemoved : RemovalOutcome::kNotFound);
     if (is_found) removed.push_back(sequence);
+    if (is_found && are_replaced) NoteLetterRedriven(holder->topic, sequence);
   }
   holder->CountRemoval(RemovalCause::kMessageDeleted, removed.size());
   report.leased = RemoveFromBacklog(s, *holder, removed);

@@ -214,7 +214,8 @@ class MessageLane::CommandRunner {
                       *redriven);
   }
   OptionalReply operator()(const DeleteMessages& c) {
-    return ToMessageReply(m_.DeleteMessages(c.name, c.incarnation, c.messages, now_));
+    return ToMessageReply(
+        m_.DeleteMessages(c.name, c.incarnation, c.messages, now_, c.are_replaced));
   }
   OptionalReply operator()(const EraseMessages& c) {
     Reply reply = ToMessageReply(m_.EraseMessages(c.messages, now_));

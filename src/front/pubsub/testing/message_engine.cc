@@ -154,7 +154,7 @@ struct MessageEngine::Runner {
     return std::visit([](auto& each) { return Value(std::move(each)); }, *redriven);
   }
   Answer operator()(const engine::DeleteMessages& c) {
-    return ToReply(m.DeleteMessages(c.name, c.incarnation, c.messages, now));
+    return ToReply(m.DeleteMessages(c.name, c.incarnation, c.messages, now, c.are_replaced));
   }
   Answer operator()(const engine::EraseMessages& c) {
     return ToReply(m.EraseMessages(c.messages, now));
