@@ -358,7 +358,7 @@ test('a refused subscription leaves no topics behind', async () => {
   const before = await names();
   await tab.go(pages.subscription);
   await tab.press('Edit');
-  await tab.submit('Save', {'Dead letter topic': 'typo-dead'}, 'Dead letter topic: Resource not found');
+  await tab.submit('Save', {'Dead letter topic': 'typo-dead'}, 'has no topic "typo-dead"');
   await tab.submit('Save', {'Dead letter topic': 'typo-dead', 'Maximum attempts': '3', 'Create missing topics': true}, 'between 5 and 100');
   assert.deepEqual(await names(), before);
   await tab.submit('Save', {'Dead letter topic': 'billing', 'Maximum attempts': '5'}, 'needs another name');

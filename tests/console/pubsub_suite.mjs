@@ -22,7 +22,7 @@ test('a topic and a subscription are created, edited, purged, replayed and delet
   const {labels, messageRetentionDuration} = await data.call('GET', `/v1/${data.topic('events')}`);
   assert.deepEqual([labels, messageRetentionDuration], [{team: 'shop'}, '3600s']);
   await tab.press('Create subscription');
-  await tab.submit('Create subscription', {'Name': 'audit', 'Dead letter topic': 'lost', 'Create missing topics': false}, /not found/i);
+  await tab.submit('Create subscription', {'Name': 'audit', 'Dead letter topic': 'lost', 'Create missing topics': false}, /has no topic "lost"/);
   await tab.submit('Create subscription', {'Create missing topics': true, 'Order by key': true, 'Expiration when unused': 'never'});
   assert.equal((await data.explain(data.subscription('audit'))).dead_letters.subscriptions, 1);
   await tab.heading('audit');

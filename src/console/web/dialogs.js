@@ -3,6 +3,7 @@
 
 import {h, part, render} from './dom.js';
 import {icon} from './icons.js';
+import {withLineEnds} from './line_ends.js';
 import {Abandoned, go, messageOf, needsLogIn, showFailure} from './live.js';
 import {awaitReading} from './pointer.js';
 import {inFormWords, refusedField} from './refusals.js';
@@ -67,7 +68,7 @@ function inputOf({name, type = 'text', value = '', rows, choices, suggestions}, 
     return h(
       'select',
       {...attributes, value},
-      Object.entries(choices).map(([key, text]) => h('option', {value: key}, text)),
+      Object.entries(value in choices || !value ? choices : {...choices, [value]: value}).map(([key, text]) => h('option', {value: key}, text)),
     );
   if (rows) return h('textarea', {...attributes, rows, value});
   return [
@@ -97,7 +98,7 @@ export function fieldView(field) {
         placeholder,
         autocomplete: 'off',
         spellcheck: 'false',
-        'aria-describedby': hint && `hint-${name}`,
+        'aria-describedby': hint ? `hint-${name}` : undefined,
       }),
       h('div', {class: 'refusal'}),
       hint && h('small', {id: `hint-${name}`}, hint),
@@ -105,27 +106,34 @@ export function fieldView(field) {
   ];
 }
 
-/** Only texts of several lines keep their outer spaces. A field that was not edited has its initial value, even with spaces or
- * line breaks that it cannot show. @param {HTMLFormElement} form @param {Field[]} fields @returns {Values} */
+/** A value differs from the initial one only by what the user has edited, so it keeps line ends that its field cannot show. A single
+ * line loses its outer spaces, unless it had some. @param {HTMLFormElement} form @param {Field[]} fields @returns {Values} */
 export function valuesOf(form, fields) {
   const data = new FormData(form);
   return Object.fromEntries(
     fields.map(({name, rows, value: initial = ''}) => {
       const value = String(data.get(name) ?? '').replaceAll('\r\n', '\n');
       if (value === initial.replace(/\r\n?|\n/g, rows ? '\n' : '')) return [name, initial];
-      return [name, rows ? value : value.trim()];
+      return [name, rows ? withLineEnds(initial, value) : initial === initial.trim() ? value.trim() : value];
     }),
   );
 }
 
-/** Applies the `fills` of a choice. Fields that another choice would fill get their initial values back.
+/** What a choice has put into a field, and what the field had before. @type {WeakMap<Element, {filled: string, own: string}>} */
+const lastFills = new WeakMap();
+
+/** Applies the `fills` of a choice. Fields that an earlier choice has filled get their values back, unless they were edited since.
  * @param {HTMLSelectElement} choice @param {Field[]} fields */
 function fill(choice, fields) {
   const {fills = {}} = fields.find(({name}) => name === choice.name) ?? {};
-  for (const {name, value: initial = ''} of fields) {
+  for (const {name} of fields) {
     if (!Object.values(fills).some((values) => name in values)) continue;
     const input = /** @type {HTMLInputElement} */ (choice.form?.elements.namedItem(name));
-    const value = fills[choice.value]?.[name] ?? initial;
+    const shown = input.type !== 'checkbox' ? input.value : input.checked ? 'on' : '';
+    const last = lastFills.get(input);
+    const own = last?.filled === shown ? last.own : shown;
+    const value = fills[choice.value]?.[name] ?? own;
+    lastFills.set(input, {filled: value, own});
     if (input.type === 'checkbox') input.checked = Boolean(value);
     else input.value = value;
   }
@@ -173,7 +181,7 @@ export function ask(prompt) {
     await new Promise((done) => setTimeout(done, PREVIEW_DELAY_MS));
     const form = dialog.querySelector('form');
     if (!preview || !form || number !== previews || !dialog.open) return;
-    const view = await preview.view(valuesOf(form, fields)).catch((error) => h('p', {class: 'note'}, icon('alert'), messageOf(error)));
+    const view = await preview.view(valuesOf(form, fields)).catch((error) => h('p', {class: 'note'}, icon('alert'), inFormWords(messageOf(error), fields, refusedField(error, fields))));
     if (number === previews) render(/** @type {HTMLElement} */ (form.querySelector('.preview')), view);
   };
 

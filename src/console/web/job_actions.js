@@ -8,13 +8,11 @@ import {icon} from './icons.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {mayExplain} from './permissions.js';
 import {defaultProject} from './session.js';
-import {applyChanges, checkName, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
-import {capitalised, checkHeaders, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
+import {applyChanges, BYTES, checkName, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
+import {capitalised, checkHeaders, idOf, placeOf, Problem, projectOf} from './text.js';
 
 /** @typedef {import('./settings.js').Setting} Setting */
 
-/** Bytes that are not text appear as an empty field, and stay as they are unless it is filled in. @type {import('./settings.js').Kind} */
-const BYTES = {show: (value) => (fromBase64(value) ?? '').replaceAll(/\r\n?/g, '\n'), parse: toBase64, rows: 3};
 /** @param {string} text @param {string} initial */
 const checkJobHeaders = (text, initial) => checkHeaders(text, initial, /^x-cloudscheduler(-jobname|-scheduletime)?$/i);
 const METHODS = Object.fromEntries(['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'].map((each) => [each, each]));

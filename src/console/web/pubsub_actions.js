@@ -64,14 +64,15 @@ export const SUBSCRIPTION_SETTINGS = [
   },
   {name: 'enableMessageOrdering', label: 'Order by key', kind: FLAG, isFixed: true},
   {name: 'enableExactlyOnceDelivery', label: 'Exactly-once delivery', kind: FLAG},
-  {name: 'retryPolicy.minimumBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: 'None, or 10s with a maximum', group: 'Retries'},
-  {name: 'retryPolicy.maximumBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: 'None, or 10m with a minimum'},
+  {name: 'retryPolicy.minimumBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: 'None, or 10s with a maximum', unset: 'None', group: 'Retries'},
+  {name: 'retryPolicy.maximumBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: 'None, or 10m with a minimum', unset: 'None'},
   {name: LETTER_TOPIC, label: 'Dead letter topic', kind: TEXT, placeholder: 'None', check: checkName},
   {
     name: 'deadLetterPolicy.maxDeliveryAttempts',
     label: 'Maximum attempts',
     kind: notZero(WHOLE),
     placeholder: `${DEFAULT_ATTEMPTS} with a dead letter topic`,
+    unset: 'No limit',
   },
   {name: 'messageRetentionDuration', label: 'Retention', kind: DURATION, placeholder: '7d', group: 'Lifetime'},
   {

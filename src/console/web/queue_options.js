@@ -28,7 +28,7 @@ function option(name, key, {owns, show, write, type}) {
     const words = before.filter((word) => !owns(word));
     if (text) words.splice(before.some(owns) ? before.findIndex(owns) : words.length, 0, write(text));
     if (!words.length) return all.filter((each) => !isHeader(each));
-    const changed = {header: {key, value: words.join(' ')}};
+    const changed = {header: {key: all.findLast(isHeader)?.header?.key ?? key, value: words.join(' ')}};
     return all.some(isHeader) ? all.with(all.findLastIndex(isHeader), changed) : [...all, changed];
   };
   return {

@@ -12,6 +12,16 @@ const OWNER = /^(?:\w+ )?projects\/\S+: /;
 /** The header in which the console stores a queue's option. Only someone who has typed headers knows it. */
 const HEADER = /^Sluice-[\w-]+: (?:invalid setting ".*?": )?/;
 
+/** Sentences that the server words for Google's clients, or for someone who has typed a header. @type {[RegExp, string][]} */
+const REWORDINGS = [
+  [/^The provided schedule or timezone are invalid\. (?=\w)/, ''],
+  [/^Resource not found \(resource=projects\/([^/]+)\/(topic|snapshot)s\/([^)]+)\)(?:\.|: \S+ names it)$/, 'The project "$1" has no $2 "$3".'],
+  [/off cannot be combined with other settings$/, 'This needs flow control. Clear it, or set "Flow control" to Automatic or On.'],
+  // The API takes 0 for the default, which a form has as an empty field.
+  [/(_dispatches(?:_per_second)? must be) in \[0, [^\]]+\], got -.*/, '$1 more than 0.'],
+  [/(_dispatches(?:_per_second)? must be) in \[0, ([^\]]+)\]/, '$1 at most $2'],
+];
+
 /** The server spells a path as `retry_config` or as `retryConfig`. @param {string} path */
 const partsOf = (path) => path.replace(/\[[^\]]*\]|_/g, '').toLowerCase().split('.').reverse();
 
@@ -37,7 +47,7 @@ export function refusedField(error, fields) {
 /** A refusal in the words of its form. It begins with the label of the refused field, if there is one.
  * @param {string} message @param {Field[]} fields @param {Field} [refused] */
 export function inFormWords(message, fields, refused) {
-  const reason = message.replace(OWNER, '');
+  const reason = REWORDINGS.reduce((each, [raw, plain]) => each.replace(raw, plain), message.replace(OWNER, ''));
   const text = (refused && refused.name !== 'headers' ? reason.replace(HEADER, '') : reason).replace(PATH, (path, at) => {
     const field = fieldAt(path, fields);
     // A plain word, such as "rate", is a name only as the subject of the message. A host name can also end like a path.

@@ -5,26 +5,46 @@ import {get, optional} from './api.js';
 import {h, lines} from './dom.js';
 import {jsonView} from './payload.js';
 import {secretsButton, shownResource} from './secrets.js';
-import {durationText, inField, pairsText, parseDuration, parsePairs, Problem} from './text.js';
+import {durationText, fitsLine, fromBase64, inField, pairsText, parseDuration, parsePairs, Problem, toBase64} from './text.js';
 import {card, facts, refused} from './widgets.js';
 
 /**
  * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dialogs.js').Values} Values
  * Converts between a value of the API and the text of a field.
- * With `edit`, the field is one part of the value, and other fields may have the other parts.
+ * With `edit`, the field is one part of the value, and other fields may have the other parts. `hidden` tells the user about
+ * any part of a value that `show` leaves out.
  * @typedef {{show: (value: any) => string, parse: (text: string) => any, edit?: (value: any, text: string) => any,
- *   type?: string, rows?: number}} Kind
- * `path`, or else `name`, is the path in the resource. `placeholder` says what applies without a value.
- * @typedef {import('./dialogs.js').Field & {kind: Kind, path?: string, isFixed?: boolean}} Setting
+ *   hidden?: (value: any) => string, type?: string, rows?: number}} Kind
+ * `path`, or else `name`, is the path in the resource. `placeholder` says what applies without a value. If that depends on other
+ * fields, `unset` takes its place on the tab.
+ * @typedef {import('./dialogs.js').Field & {kind: Kind, path?: string, isFixed?: boolean, unset?: string}} Setting
  */
 
 /** @type {Kind} */
 export const TEXT = {show: String, parse: String};
 /** @type {Kind} */
 export const FLAG = {show: (value) => (value ? 'on' : ''), parse: Boolean, type: 'checkbox'};
+/** @param {Record<string, string> | undefined} pairs */
+const unfitPairs = (pairs) => Object.entries(pairs ?? {}).filter((pair) => !fitsLine(pair));
 /** @type {Kind} */
-export const PAIRS = {show: pairsText, parse: parsePairs, rows: 2};
+export const PAIRS = {
+  show: (pairs) => pairsText(Object.fromEntries(Object.entries(pairs).filter(fitsLine))),
+  parse: parsePairs,
+  edit: (pairs, text) => ({...Object.fromEntries(unfitPairs(pairs)), ...parsePairs(text)}),
+  hidden(pairs) {
+    const names = unfitPairs(pairs).map(([name]) => `"${name}"`);
+    return names.length ? `Kept, but not shown because of spaces or control characters: ${names.join(', ')}.` : '';
+  },
+  rows: 2,
+};
+/** @type {Kind} */
+export const BYTES = {
+  show: (value) => fromBase64(value) ?? '',
+  parse: toBase64,
+  hidden: (value) => (fromBase64(value) === null ? 'Kept, but not shown because it is binary. Text that you enter here replaces it.' : ''),
+  rows: 3,
+};
 /** @type {Kind} */
 export const DURATION = {show: (value) => durationText(parseFloat(value)), parse: (text) => `${parseDuration(text).toFixed(6)}s`};
 /** @type {Kind} */
@@ -55,23 +75,27 @@ export const notZero = (kind) => ({
   },
 });
 
-/** @param {Setting} setting @param {Json} resource */
-function textOf(setting, resource) {
+/** @param {Setting} setting @param {Json} resource @param {'show' | 'hidden'} [part] */
+function textOf(setting, resource, part = 'show') {
   const value = (setting.path ?? setting.name).split('.').reduce((parent, key) => parent?.[key], resource);
-  return value === undefined ? '' : setting.kind.show(value);
+  return value === undefined ? '' : (setting.kind[part]?.(value) ?? '');
 }
 
 /** The fields of a form that creates a resource, or edits `resource`. @param {Setting[]} settings @param {Json} [resource] */
 export const fieldsOf = (settings, resource) =>
   settings
     .filter((each) => !(resource && each.isFixed))
-    .map((each) => ({
-      isHalf: !each.kind.rows,
-      type: each.kind.type,
-      rows: each.kind.rows,
-      ...each,
-      value: textOf(each, resource ?? {}),
-    }));
+    .map((each) => {
+      const value = textOf(each, resource ?? {});
+      return {
+        isHalf: !each.kind.rows,
+        type: each.kind.type,
+        rows: each.kind.rows ?? (/[\r\n]/.test(value) ? 2 : undefined),
+        ...each,
+        value,
+        hint: [each.hint, textOf(each, resource ?? {}, 'hidden')].filter(Boolean).join(' '),
+      };
+    });
 
 /** Applies the fields that the user has changed, so that other settings stay exactly as they are.
  * @param {Setting[]} settings @param {Values} values @param {Json} [before] what the form has shown
@@ -99,10 +123,10 @@ function settingsView(settings, original) {
   const groups = [];
   for (const each of settings) {
     if (each.group || !groups.length) groups.push({title: each.group ?? 'General', list: []});
-    const text = textOf(each, resource);
+    const text = [textOf(each, resource), textOf(each, resource, 'hidden')].filter(Boolean).join('\n');
     groups[groups.length - 1].list.push([
       each.label,
-      each.kind.type === 'checkbox' ? (text ? 'Yes' : 'No') : (each.choices?.[text] ?? (text ? lines(text) : (each.placeholder ?? 'None'))),
+      each.kind.type === 'checkbox' ? (text ? 'Yes' : 'No') : (each.choices?.[text] ?? (text ? lines(text) : (each.unset ?? each.placeholder ?? 'None'))),
     ]);
   }
   return h(

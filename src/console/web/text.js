@@ -18,6 +18,9 @@ export class Problem extends Error {
   }
 }
 
+/** A call that got no response. */
+export class Unreachable extends Problem {}
+
 /** A problem that a form shows beside a field. @param {string} field its name @param {string} message */
 export const fieldProblem = (field, message) => Object.assign(new Problem(message, 400), {field});
 
@@ -116,12 +119,12 @@ export function durationText(seconds) {
   );
 }
 
-/** Lines of `name: value`. @param {string} text @returns {Record<string, string>} */
+/** Lines of `name: value`. A name can contain a colon that no space follows. @param {string} text @returns {Record<string, string>} */
 export function parsePairs(text) {
   /** @type {Map<string, string>} */
   const pairs = new Map();
   for (const line of text.split('\n').filter((each) => each.trim())) {
-    const colon = line.indexOf(':');
+    const colon = line.search(/:\s/.test(line) ? /:\s/ : /:/);
     const name = line.slice(0, Math.max(colon, 0)).trim();
     if (!name) throw new Problem(`"${line}" needs a colon between the name and the value.`);
     if (pairs.has(name)) throw new Problem(`"${name}" appears twice. Remove one of the lines.`);
@@ -150,6 +153,9 @@ export const pairsText = (pairs = {}) =>
   Object.entries(pairs)
     .map(([name, value]) => `${name}: ${value}`)
     .join('\n');
+
+/** Whether a pair survives as a line of pairsText. @param {[string, string]} pair */
+export const fitsLine = (pair) => pair[0] !== '' && !/:\s/.test(pair[0]) && pair.every((each) => each === each.trim() && each === visible(each));
 
 /** Seconds from `from` to `to`, which are times of the API. @param {string} from @param {string} to */
 export const between = (from, to) => (Date.parse(to) - Date.parse(from)) / 1000;
