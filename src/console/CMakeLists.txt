@@ -5,7 +5,7 @@ set(web_files api.js app.js attempts.js charts.js controls.js curl.js dead_lette
   style.css subscription.js tables.js task.js task_letters.js task_list.js text.js topic.js welcome.js why.js
   widgets.css widgets.js bulk.js history_list.js job_actions.js jobs.js nodes.js permissions.js secrets.js space.js task_finder.js
   key.js key_actions.js key_letters.js queue_options.js queue_presets.js task_search.js message_actions.js pointer.js dependents.js key_search.js public_page.js
-  place.js refusals.js line_ends.js)
+  place.js refusals.js letter_holders.js line_ends.js)
 list(TRANSFORM web_files PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/web/")
 set(embedded "${CMAKE_CURRENT_BINARY_DIR}/files.cc")
 add_custom_command(

@@ -43,11 +43,13 @@ async function startDeadTasks(count) {
 }
 
 test('a subscription without dead letters does not show those of others', async () => {
-  const {data, tab} = await startTopics();
+  const {data, tab, kept} = await startTopics();
   await addLetters(data, 'billing', 2);
   await addLetters(data, 'shipping', 1);
   await tab.go(pageOf('subscription', data.subscription('audit')));
   await tab.press('Show dead letters');
+  await tab.says('No dead letter was found');
+  await tab.go(pageOf('dead-letters', kept, `&cause=${data.subscription('audit')}`));
   await tab.says('No dead letter has this cause');
   assert.equal(await tab.page.locator('main [data-action], main tr').count(), 0);
   await tab.press('Show all causes');

@@ -236,3 +236,15 @@ test('a server that does not respond is not called live, and a page that waits f
   await tab.page.getByText('Live', {exact: true}).waitFor();
   assert.doesNotMatch(await tab.text(), /not responding/);
 });
+
+test('a filter that drops everything is not called healthy, and the settings show no hints as values', async () => {
+  const data = await startData();
+  await data.addTopic('news');
+  await data.addSubscription('picky', 'news', {filter: 'attributes:wanted'});
+  await data.publish('news', [{data: base64('other')}]);
+  await data.until(data.subscription('picky'), ({warnings}) => warnings.some(({reason}) => reason === 'FILTER_DROPS_ALL'));
+  const tab = await open('#/', data.server.address);
+  assert.match((await attentionOf(tab))[0], /No match The filter drops every message/);
+  await tab.go(pageOf('subscription', data.subscription('picky'), '&tab=settings'));
+  assert.match(await tab.text(), /Minimum backoff\s+None\s+Maximum backoff\s+None\s+Dead letter topic\s+None\s+Maximum attempts\s+No limit/);
+});

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import {base64, Data} from './data.mjs';
-import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {look, open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
 import {holdRequests} from './walk.mjs';
 
 // A server with a paused queue, whose tasks are t0, t1 and so on.
@@ -137,4 +137,45 @@ test('a search finds an attribute as it is typed, and data as its row shows it',
     await tab.go(pageOf('subscription', data.subscription('billing'), `&find=${encodeURIComponent(text)}`));
     assert.deepEqual(await tab.table('Messages').locator('td.wide').allInnerTexts(), ['first sale'], text);
   }
+});
+
+test('refusals that the server words for other clients are in the words of the form', async () => {
+  const {tab, data} = await startQueue(0);
+  tab.expectErrors(/status of 40[04]/);
+  await tab.press('Edit');
+  await tab.submit('Save', {'Attempts per second': '-1'}, /^Attempts per second must be more than 0\.$/);
+  await tab.submit('Save', {'Attempts per second': '501'}, /^Attempts per second must be at most 500, got 501/);
+  await tab.page.getByLabel('Flow control').selectOption('off');
+  await tab.submit('Save', {'Attempts per second': '5', 'Rate of each key': '5/s'}, /^Rate of each key: This needs flow control/);
+
+  await data.addTopic('orders');
+  await (await tab.go('#/subscriptions')).press('Create subscription');
+  await tab.submit('Create subscription', {'Name': 'billing', 'Topic': 'orders', 'Dead letter topic': 'nope'}, /^Dead letter topic: The project "shop" has no topic "nope"\.$/);
+  await (await tab.go('#/jobs')).press('Schedule a request');
+  const job = {'Name': 'report', 'Schedule': '0 6 * * *', 'Time zone': 'Mars/Base', 'URL': target.url};
+  await tab.submit('Create job', job, /^Time zone: the time zone "Mars\/Base" is unknown/);
+});
+
+test("a message's id is whole, its buttons fit a finger, and setting it aside keeps the focus nearby", async () => {
+  const data = new Data(await startServer());
+  for (const id of ['orders', 'failed']) await data.addTopic(id);
+  await data.addSubscription('kept', 'failed');
+  await data.addSubscription('billing', 'orders', {deadLetterPolicy: {deadLetterTopic: data.topic('failed')}});
+  const [id] = await data.publish('orders', [{data: base64('sale')}]);
+  const tab = await open(pageOf('message', data.subscription('billing'), `&id=${id}`), data.server.address, {hasTouch: true});
+  await tab.button('Set aside').press('Enter');
+  await tab.page.locator('dialog form').evaluate((form) => form.requestSubmit());
+  await tab.heading('Moved to the dead letter topic');
+  assert.ok(await tab.page.evaluate(() => document.activeElement.matches('main .heading')));
+
+  for (const hash of [pageOf('subscription', data.subscription('kept')), pageOf('dead-letters', data.subscription('kept'))]) {
+    await tab.go(hash);
+    for (const width of [1280, 800]) {
+      await tab.page.setViewportSize({width, height: 800});
+      assert.ok(await tab.page.locator('td.name').evaluate((cell) => cell.scrollWidth <= cell.clientWidth), `${hash} at ${width} px`);
+    }
+  }
+  await look(tab, 'letters-by-touch');
+  await tab.page.setViewportSize({width: 390, height: 800});
+  assert.deepEqual(await tab.page.locator('td.tools button').evaluateAll((all) => all.map((each) => each.offsetWidth)), [44, 44, 44]);
 });

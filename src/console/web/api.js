@@ -2,7 +2,7 @@
 // Calls of the server, with the viewer's token: the public APIs and the admin API.
 
 import {live} from './live.js';
-import {Problem} from './text.js';
+import {Problem, Unreachable} from './text.js';
 
 /**
  * The namespace `Admin` has the types of src/responses; see tools/response-types.
@@ -58,7 +58,7 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
     text = await response.text();
     if (response.ok) return JSON.parse(text);
   } catch {
-    throw new Problem('The server cannot be reached. Check that it is running.');
+    throw new Unreachable('The server cannot be reached. Check that it is running.');
   }
   let field = '';
   try {
@@ -91,6 +91,13 @@ export const jobPath = pubsubPath;
 let lateReads = 0;
 /** Whether the server owes the response to a read for several seconds. */
 export const isServerLate = () => lateReads > 0;
+
+/** Whether the page is kept up to date, as a word and its tone. @returns {[string, import('./widgets.js').Tone]} */
+export function liveState() {
+  if (live.hasFailed) return ['Offline', 'bad'];
+  if (isServerLate()) return ['No response', 'warn'];
+  return live.isPaused ? ['Not refreshing', 'calm'] : ['Live', 'good'];
+}
 
 /** A call that changes nothing. @param {string} method @param {string} path @param {Json} [body] */
 async function read(method, path, body) {
@@ -149,12 +156,15 @@ function bodyOf(method, body) {
   return Object.fromEntries(Object.entries({...body, loose}).filter(([, value]) => value !== ''));
 }
 
-/** Members that a shard of 0.10.0 refuses during a rolling upgrade, and that the pages can do without. @type {Record<string, string>} */
+/** Members that an older shard refuses during a rolling upgrade, and that the pages can do without. @type {Record<string, string | string[]>} */
 const DISPENSABLE = {
   'dead-letters:list': 'allow_partial',
   'dead-letters:groups': 'allow_partial',
   'dead-letters:delete': 'replaced',
-  'messages:peek': 'source',
+  'messages:peek': ['source', 'distinct'],
+  'messages:groups': 'distinct',
+  'messages:redrive': 'distinct',
+  'messages:delete': ['distinct', 'replaced'],
 };
 
 /** @param {typeof read} send @param {string} method @param {Json} body */
@@ -162,9 +172,9 @@ function callAdmin(send, method, body) {
   /** @param {Json} members */
   const attempt = (members) => send('POST', `/admin/v1/${method}`, bodyOf(method, members));
   return attempt(body).catch((error) => {
-    const member = DISPENSABLE[method];
-    if (error.status !== 400 || !body[member]) throw error;
-    return attempt({...body, [member]: ''});
+    const members = [DISPENSABLE[method]].flat().filter((member) => body[member]);
+    if (error.status !== 400 || !members.length) throw error;
+    return attempt({...body, ...Object.fromEntries(members.map((member) => [member, '']))});
   });
 }
 

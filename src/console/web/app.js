@@ -2,13 +2,15 @@
 // Chooses the page for the address, and keeps it up to date while it is visible.
 
 import {get, isServerLate, optional, token, unavailableShards} from './api.js';
-import {deadLetters, findLetters} from './dead_letters.js';
+import {deadLetters} from './dead_letters.js';
 import {dropQuestions, errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
+import {icon} from './icons.js';
 import {job, jobs} from './jobs.js';
 import {key} from './key.js';
+import {findLetters} from './letter_holders.js';
 import {queues, subscriptions, topics} from './lists.js';
-import {address, cache, clearNotices, here, live, messageOf, remember} from './live.js';
+import {address, cache, clearNotices, here, live, messageOf, noteServerIsBack, remember} from './live.js';
 import {LogIn} from './login.js';
 import {message} from './message.js';
 import {nodes} from './nodes.js';
@@ -23,7 +25,7 @@ import {askForProject, firstPage, sidebar} from './sidebar.js';
 import {subscription} from './subscription.js';
 import {task} from './task.js';
 import {taskFinder} from './task_finder.js';
-import {capitalised, Problem} from './text.js';
+import {capitalised, date, Problem} from './text.js';
 import {topic} from './topic.js';
 import {button, empty, heading, NO_PERMISSION} from './widgets.js';
 
@@ -72,7 +74,8 @@ function choosePage() {
 /** The time from opening a page to leaving it. */
 class Visit {
   key = ++visitCount;
-  isLoaded = false;
+  /** When the last load that succeeded ended. */
+  loadTime = '';
   /** Of the last load. @type {{text: string, status: number} | null} */
   error = null;
   /** The last update that began. @type {Promise<void> | null} */
@@ -97,12 +100,14 @@ class Visit {
       // Without an owner, the count would delay the one page that still works.
       const counting = countLetters();
       await Promise.all([this.page.load(), this.page.section !== 'nodes' && counting]);
-      this.isLoaded = true;
+      this.loadTime = new Date().toISOString();
       this.error = null;
     } catch (error) {
       this.error = {text: messageOf(error), status: error instanceof Problem ? error.status : -1};
     }
     if (!this.isCurrent) return;
+    if (live.hasFailed && !this.error) noteServerIsBack();
+    live.hasFailed = this.error !== null && (this.error.status === 0 || this.error.status >= 500);
     if (this.error?.status === 401) live.logIn();
     else if (isTimed && isAimingAtRow()) return; // the pointer arrived during the load
     draw();
@@ -135,15 +140,23 @@ class Visit {
     );
   }
 
+  /** Says why the page is not up to date and how old it is, and stays in view while the page scrolls. */
+  ageBanner() {
+    const {error, loadTime} = this;
+    const age = loadTime ? `This page shows older data, from ${date(loadTime)}` : 'This page is still waiting for its data';
+    const problem = error ? `${error.text} ${age}, and will keep trying to refresh.` : isServerLate() && `The server is not responding. ${age}.`;
+    if (problem) return h('div', {class: 'age'}, errorView(problem));
+    return live.isPaused && loadTime && h('div', {class: 'age'}, h('p', {class: 'banner calm'}, icon('pause'), `You have stopped refreshing. This page shows data from ${date(loadTime)}.`));
+  }
+
   /** After a transient error, the page keeps what it has shown. */
   view() {
     const {page, error} = this;
-    if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
+    if (!error || (this.loadTime && error.status !== 403 && error.status !== 404)) {
       return [
-        error && errorView(`${error.text} This page shows older data, and will keep trying to refresh.`),
-        !error && isServerLate() && errorView(`The server is not responding. ${this.isLoaded ? 'This page shows older data.' : 'This page is still waiting for its data.'}`),
+        this.ageBanner(),
         unavailableShards.map(({reason}) => errorView(`Lists and totals are incomplete: ${reason}.`)),
-        this.isLoaded && page.view(),
+        this.loadTime && page.view(),
       ];
     }
     const isRefused = error.status === 403;
@@ -210,7 +223,6 @@ function draw() {
       sidebar({
         section: visit.page.section,
         letters,
-        isOffline: visit.error?.status === 0,
         openProject,
         logOut: () => {
           showLogIn(false);
@@ -262,6 +274,7 @@ function open() {
 
 live.draw = draw;
 live.refresh = () => visit.refresh();
+live.reopen = open;
 live.logIn = () => logIn || showLogIn(token.get() !== null);
 history.scrollRestoration = 'manual';
 addEventListener('pagehide', savePlace);

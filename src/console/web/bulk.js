@@ -49,7 +49,7 @@ const ACTIONS = {
     done: 'Deleted',
     noun: 'waiting task',
     event: 'Created',
-    consequence: 'This permanently deletes these tasks. They will not be sent.',
+    consequence: 'This permanently deletes these tasks, whether they are scheduled, due or waiting to retry. They will not be sent.',
     skipped: 'that had ended in the meantime',
   },
 };
@@ -177,12 +177,14 @@ async function runBulkAction(kind, queue, preset, key) {
     {name: 'outcome', label: 'Outcome', choices: outcomes, value: preset.outcome in outcomes ? preset.outcome : 'COMPLETED', isHalf: true},
     {name: 'replay_id', label: 'Replay id', value: '1', required: true, hint: 'Tasks already replayed with this id are skipped. Choose a new id to send them again.', isHalf: true},
   ];
+  const notes = preset.ignored ? [`This ignores the list's filter "${preset.ignored}", and selects ${noun}s only by key and time.`] : [];
   /** @type {Awaited<ReturnType<typeof select>> | undefined} */
   let selection;
   const result = await ask({
     title: `${verb} ${noun}s${key && ` of ${key}`}`,
     action: 'Count',
     onlyReads: true,
+    notes,
     fields: [
       ...(key ? [] : [{name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: "A task's Sluice-Key header or, without one, the host and port of its URL."}]),
       ...rangeFields(event, preset),
@@ -193,10 +195,11 @@ async function runBulkAction(kind, queue, preset, key) {
       return '';
     },
   });
-  return result === undefined ? undefined : selection && confirmAndApply(kind, queue, selection);
+  return result === undefined ? undefined : selection && confirmAndApply(kind, queue, {...selection, notes: [...notes, ...selection.notes]});
 }
 
-/** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form
+/** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form, and as `ignored` any
+ * filter of the list that the action cannot apply
  * @param {string} [key] the only key that the action may touch */
 export const bulkButton = (kind, queue, preset, key = '') =>
   action([ACTIONS[kind].permission, queue], `${ACTIONS[kind].verb} by ${key ? '' : 'key or '}time`, () => runBulkAction(kind, queue, preset, key));

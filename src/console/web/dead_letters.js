@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters: the causes in all queues and subscriptions that have some, or with the parameter `name` the list of one.
+// With the parameter `source`, the page shows where the dead letters of that subscription wait.
 
-import {optional, queryOverview, rows} from './api.js';
+import {optional, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {groupsView, LetterList, partialNote} from './letter_list.js';
+import {findHolders, findLetters} from './letter_holders.js';
+import {groupsView, isPartial, LetterList, partialNote} from './letter_list.js';
 import {NO_MATCH} from './lists.js';
 import {address, cache, parameter} from './live.js';
 import {messageLetters} from './message_letters.js';
-import {session} from './session.js';
 import {taskLetters} from './task_letters.js';
 import {counted, idOf, placeOf} from './text.js';
 import {card, empty, heading, link, refused} from './widgets.js';
@@ -28,24 +29,6 @@ const kindOf = (name) => (name.split('/')[2] === 'subscriptions' ? 'subscription
 /** @param {string} name */
 const sourceOf = (name) => (kindOf(name) === 'queue' ? taskLetters(name) : messageLetters(name));
 
-/** Queues and subscriptions that hold dead letters, those with the most first. @param {Json} request for the overview call */
-export async function findLetters(request) {
-  const common = {project: session.project, has_dead_letters: true, ...request};
-  const [queues, subscriptions] = await Promise.all([
-    queryOverview({...common, order_by: 'dead_letters'}),
-    queryOverview({...common, kind: 'subscriptions', order_by: 'backlog'}),
-  ]);
-  return {
-    now: queues.now,
-    total: queues.dead_letters + subscriptions.backlog,
-    next: queues.next_page_token ?? subscriptions.next_page_token,
-    holders: [
-      ...rows(queues.queues).map(({name, dead_letters: total}) => ({name, total})),
-      ...rows(subscriptions.subscriptions).map(({name, backlog: total}) => ({name, total})),
-    ],
-  };
-}
-
 /** @param {Json} holder with its groups @param {string} now */
 function holderCard(holder, now) {
   const {name} = holder;
@@ -58,8 +41,8 @@ function holderCard(holder, now) {
       link('dead-letters', name, `${counted(holder.total, 'dead letter')}${more > 0 ? `, ${counted(more, 'more cause')}` : ''}`),
       holder.refusal
         ? refused(holder)
-        : groupsView(sourceOf(name), {...holder, filter: '', now}, GROUPS_SHOWN, (group) =>
-            h('a', {class: 'button', href: address('dead-letters', {name, cause: group.key})}, 'Show'),
+        : groupsView(sourceOf(name), {filter: '', ...holder, now}, GROUPS_SHOWN, (group) =>
+            h('a', {class: 'button', href: address('dead-letters', {name, cause: group.key, find: holder.filter})}, 'Show'),
           ),
       partialNote(holder),
     ),
@@ -108,8 +91,43 @@ function allLetters() {
   };
 }
 
+/** @param {string} source @param {string} filter @returns {Page} */
+function lettersOfSource(source, filter) {
+  const title = `Dead letters from ${idOf(source)}`;
+  /** @type {Awaited<ReturnType<typeof findHolders>>} */
+  let found;
+  /** @type {Json[]} */
+  let holders;
+  /** @param {string} name */
+  const read = async (name) => {
+    const all = await optional(messageLetters(name).groups(filter));
+    const groups = rows(all.groups).filter((group) => group.key === source);
+    return {...all, name, filter, groups, total: groups[0]?.count ?? 0};
+  };
+  return {
+    title,
+    section: 'dead-letters',
+    refreshMs: GROUPS_MS,
+    async load() {
+      found = await findHolders(source, filter);
+      holders = (await Promise.all(found.names.map(read))).filter((each) => each.total || isPartial(each));
+    },
+    view: () => [
+      heading({
+        title,
+        trail: [h('a', {href: address('dead-letters')}, 'Dead letters'), placeOf(source), link('subscription', source)],
+        about: [filter && `Only those that match "${filter}". `, !found.isComplete && 'Not all subscriptions could be searched, so there may be others.'],
+      }),
+      holders.length
+        ? holders.map((holder) => holderCard(holder, found.now))
+        : h('div', {class: 'card'}, empty('search', 'No dead letter was found', 'Dead letters that were redriven, acknowledged or deleted, or that have expired, are not listed.')),
+    ],
+  };
+}
+
 /** @returns {Page} */
 export function deadLetters() {
+  if (parameter('source')) return lettersOfSource(parameter('source'), parameter('find'));
   const name = parameter('name');
   if (!name) return allLetters();
   const list = new LetterList(sourceOf(name));

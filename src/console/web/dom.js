@@ -119,7 +119,7 @@ export function render(parent, ...children) {
   const selection = getSelection();
   const [focused, ...heirs] = heirsOfFocus(parent);
   shown.set(parent, {nodes: patchChildren(parent, identify(children), selection?.isCollapsed ? null : selection)});
-  const heir = !focused?.isConnected && heirs.find((each) => each.isConnected);
+  const heir = !focused?.isConnected && heirs.find((each) => each.checkVisibility());
   if (!heir) return;
   heir.tabIndex = -1;
   heir.focus({preventScroll: true});

@@ -5,6 +5,7 @@ import {optional, rows} from './api.js';
 import {Pager, Portions, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
+import {icon} from './icons.js';
 import {cache, live, outcome, parameter, remember} from './live.js';
 import {may} from './permissions.js';
 import {session} from './session.js';
@@ -15,14 +16,15 @@ import {action, ago, button, card, empty, refused, table, tooltipOf} from './wid
  * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dom.js').Child} Child
  * `which` has the members of a request that select dead letters. `names` or `cause` say the same to the user.
- * @typedef {{which: Json, count: number, names?: string[], cause?: string, isPartial?: boolean}} Selection
- * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[]}} Letter  `detail` is shown below the name
+ * `notes` are what the user must know before a redrive. A dead letter is doubtful if it may already have been redriven.
+ * @typedef {{which: Json, count: number, names?: string[], cause?: string, isPartial?: boolean, notes?: string[]}} Selection
+ * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[], isDoubtful?: boolean}} Letter  `detail` is shown below the name
  * What an action has changed. `why` gives a reason for the `refused` ones, and `only` is the name of a single dead letter.
  * @typedef {{count: number, refused?: number, why?: string, only?: string}} Done
- * A queue or subscription with dead letters. `groups` returns `{count, is_complete, through, groups: [{key, text, count, time}]}`.
+ * A queue or subscription with dead letters. `groups` returns `{count, is_complete, through, groups: [{key, text, count, time, doubtful}]}`.
  * `select` returns the `which` of one group or of all, or null if the API cannot express it. It covers only what was counted.
- * @typedef {{name: string, noun: string, hint: string, consequence: string, columns: import('./widgets.js').Column[],
- *   state: () => Promise<{total: number, now: string}>, groups: (filter: string) => Promise<Json>,
+ * @typedef {{name: string, noun: string, hint: string, consequence: string, deletion?: string, columns: import('./widgets.js').Column[],
+ *   state: () => Promise<{total: number, now: string, note?: string}>, groups: (filter: string) => Promise<Json>,
  *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
  *   select: (found: Json, cause?: string) => Json | null,
  *   redrive: (which: Json) => Promise<Done>, remove: (which: Json) => Promise<Done>,
@@ -44,6 +46,12 @@ export const partialNote = (found) =>
 
 /** @param {Selection} selection */
 const notesOf = (selection) => (selection.isPartial ? ['Only the oldest dead letters were counted. Newer ones stay, even if they have the same cause.'] : []);
+
+/** @param {number} [doubtful] the number of such dead letters */
+export const doubtNotes = (doubtful) =>
+  doubtful
+    ? [`${counted(doubtful, 'dead letter')} may already have been redriven. Another subscription of the dead letter topic is done with its copy, and the server no longer remembers why.`]
+    : [];
 
 /** @param {Selection} selection */
 const quoteOf = ({names, cause}) =>
@@ -69,7 +77,7 @@ export function redriveLetters(source, selection, then) {
   return ask({
     title: `Redrive ${what} of ${idOf(source.name)}?`,
     text: source.consequence,
-    notes: notesOf(selection),
+    notes: [...rows(selection.notes), ...notesOf(selection)],
     quote: quoteOf(selection),
     action: `Redrive ${what}`,
     async submit() {
@@ -85,7 +93,7 @@ export function deleteLetters(source, selection, then) {
   return ask({
     title: `Delete ${what} of ${idOf(source.name)}?`,
     text: 'Deleted dead letters cannot be restored.',
-    notes: notesOf(selection),
+    notes: [...(source.deletion ? [source.deletion] : []), ...notesOf(selection)],
     quote: quoteOf(selection),
     action: `Delete ${what}`,
     isDangerous: true,
@@ -112,6 +120,7 @@ export const groupsView = (source, found, shownMax, show, then) =>
           count: group.count,
           cause: group.text + (found.filter && `, matching "${found.filter}"`),
           isPartial: isPartial(found),
+          notes: doubtNotes(group.doubtful),
         };
         return h(
           'li',
@@ -155,7 +164,7 @@ export class LetterList {
   pager = new Pager();
   /** The key of the group that the table shows; empty: all. */
   cause = parameter('cause');
-  /** Names by id. @type {Map<string, string>} */
+  /** By id. @type {Map<string, Letter>} */
   selected = new Map();
   portions = new Portions();
   isSearching = false;
@@ -168,6 +177,11 @@ export class LetterList {
   constructor(source) {
     this.source = source;
     this.search = new Search('Find dead letters', source.hint, this.restart);
+  }
+
+  /** The chosen cause and the search, as the page shows them. */
+  get filterText() {
+    return [this.cause && (groupOf(this.found, this.cause)?.text ?? this.cause), this.search.value].filter(Boolean).join(', ');
   }
 
   restart = () => {
@@ -189,12 +203,12 @@ export class LetterList {
       search: {value: filter},
       cause,
     } = this;
-    const {total, now} = await source.state();
+    const {total, now, note} = await source.state();
     const grouped = await this.cached(`${total} ${filter}`, () => optional(source.groups(filter)));
     const page = grouped.refusal ? {letters: [], next: ''} : await source.list(filter, cause, token, now);
     if (filter !== this.search.value || cause !== this.cause) return; // the next refresh has the new request
     this.turnTo(page, token, (cause ? groupOf(grouped, cause)?.count : grouped.count) > 0);
-    this.show({...grouped, ...page, token, filter, cause, now, total});
+    this.show({...grouped, ...page, token, filter, cause, now, total, note});
   }
 
   /** One call reads only a part of the dead letters. If a match is known to exist, the list searches on by itself.
@@ -227,9 +241,9 @@ export class LetterList {
         checked: chosen === letters.length,
         indeterminate: chosen > 0 && chosen < letters.length,
         onchange: () => {
-          for (const {id, name} of letters) {
-            if (chosen === letters.length) this.selected.delete(id);
-            else if (this.selected.size < SELECTED_MAX) this.selected.set(id, name);
+          for (const letter of letters) {
+            if (chosen === letters.length) this.selected.delete(letter.id);
+            else if (this.selected.size < SELECTED_MAX) this.selected.set(letter.id, letter);
           }
           live.draw();
         },
@@ -241,7 +255,7 @@ export class LetterList {
   row(letter) {
     const {source} = this;
     const {id, name} = letter;
-    const selection = {which: {ids: [id]}, count: 1, names: [name]};
+    const selection = {which: {ids: [id]}, count: 1, names: [name], notes: doubtNotes(letter.isDoubtful ? 1 : 0)};
     const unselect = () => this.selected.delete(id);
     return {
       key: id,
@@ -286,6 +300,7 @@ export class LetterList {
             count: found.count,
             cause: found.filter ? `Those that match "${found.filter}"` : undefined,
             isPartial: isPartial(found),
+            notes: doubtNotes(groups.reduce((sum, group) => sum + (group.doubtful ?? 0), 0)),
           }),
         found.cause && button('Show all causes', () => this.choose('')),
         this.search.view(),
@@ -317,7 +332,8 @@ export class LetterList {
           this.bulk(`${count(selected.size)} selected`, {
             which: {ids: [...selected.keys()]},
             count: selected.size,
-            names: [...selected.values()],
+            names: [...selected.values()].map(({name}) => name),
+            notes: doubtNotes([...selected.values()].filter((each) => each.isDoubtful).length),
           }),
         tools,
       ],
@@ -338,6 +354,8 @@ export class LetterList {
   view() {
     const {source, found} = this;
     if (found.refusal) return refused(found);
+    const note = found.note && h('p', {class: 'banner info'}, icon('info'), found.note);
+    if (!found.total && note) return note;
     if (!found.total)
       return h(
         'div',
@@ -352,6 +370,6 @@ export class LetterList {
         ? `${isPartial(found) ? 'At least ' : ''}${counted(matches, source.noun)}${found.cause && ' with this cause'}`
         : `Matching ${source.noun}s`;
     const mayHaveMatches = matches > 0 || found.letters.length > 0 || isPartial(found);
-    return [this.causes(), mayHaveMatches && this.listCard(title)];
+    return [note, this.causes(), mayHaveMatches && this.listCard(title)];
   }
 }

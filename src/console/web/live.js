@@ -3,7 +3,7 @@
 
 import {h, part, render} from './dom.js';
 import {icon} from './icons.js';
-import {Problem} from './text.js';
+import {Problem, Unreachable} from './text.js';
 
 /**
  * A part of a page. `load` reads from the server, every few seconds; `view` describes what was read.
@@ -15,11 +15,12 @@ import {Problem} from './text.js';
 const NOTICE_MS = 8000;
 const NOTICES_MAX = 3;
 
-/** app.js sets the functions. `draw` shows a change that needs nothing from the server. */
-export const live = {draw: () => {}, refresh: async () => {}, logIn: () => {}, isPaused: false};
+/** app.js sets the functions. `draw` shows a change that needs nothing from the server, and `reopen` starts the page afresh.
+ * `hasFailed` means that the last refresh did not get through. */
+export const live = {draw: () => {}, refresh: async () => {}, reopen: () => {}, logIn: () => {}, isPaused: false, hasFailed: false};
 
 let actionCount = 0;
-/** @type {{key: number, text: string, tone: 'good' | 'warn' | 'bad'}[]} */
+/** @type {{key: number, text: string, tone: 'good' | 'warn' | 'bad', isOfOutage: boolean}[]} */
 let notices = [];
 let noticeCount = 0;
 
@@ -50,10 +51,10 @@ function showNotices(list) {
 /** @param {number} key */
 const dismiss = (key) => showNotices(notices.filter((each) => each.key !== key));
 
-/** @param {string} text @param {(typeof notices)[number]['tone']} tone */
-function addNotice(text, tone) {
+/** @param {string} text @param {(typeof notices)[number]['tone']} tone @param {boolean} [isOfOutage] */
+function addNotice(text, tone, isOfOutage = false) {
   const key = ++noticeCount;
-  showNotices([...notices.filter((each) => each.text !== text), {key, text, tone}].slice(-NOTICES_MAX));
+  showNotices([...notices.filter((each) => each.text !== text), {key, text, tone, isOfOutage}].slice(-NOTICES_MAX));
   if (tone === 'good') setTimeout(() => dismiss(key), NOTICE_MS);
 }
 
@@ -79,7 +80,14 @@ export const needsLogIn = (error) => error instanceof Problem && error.status ==
 /** Shows why an action has failed. @param {unknown} error */
 export function showFailure(error) {
   if (needsLogIn(error)) live.logIn();
-  else if (!(error instanceof Abandoned)) notice(messageOf(error), true);
+  else if (!(error instanceof Abandoned)) addNotice(messageOf(error), 'bad', error instanceof Unreachable);
+}
+
+/** Replaces the notices that say that the server cannot be reached. Their actions have still failed, as far as the page knows. */
+export function noteServerIsBack() {
+  if (!notices.some((each) => each.isOfOutage)) return;
+  showNotices(notices.filter((each) => !each.isOfOutage));
+  warn('The server is back. Your last action got no response, so check whether it took effect.');
 }
 
 export const clearNotices = () => showNotices([]);

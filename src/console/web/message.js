@@ -6,10 +6,11 @@ import {attemptsView, failureText, requestCard} from './attempts.js';
 import {Pager} from './controls.js';
 import {goAfterDialog} from './dialogs.js';
 import {h} from './dom.js';
+import {lettersButton} from './letter_holders.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, parameter} from './live.js';
 import {messageActions} from './message_actions.js';
-import {causeOf, deliveriesOf, lettersButton, messageLetters, originalIdOf, sourceOf} from './message_letters.js';
+import {causeOf, deliveriesOf, messageLetters, originalIdOf, repeatNotes, sourceOf} from './message_letters.js';
 import {explained} from './messages.js';
 import {payload} from './payload.js';
 import {pushRequest} from './push_request.js';
@@ -31,6 +32,13 @@ const HOLDERS_MAX = 5;
 const NO_LETTERS = 'None that has a subscription, so this message cannot be set aside.';
 const LETTER_GONE = 'Its dead letter has since been acknowledged, deleted or republished, or it has expired.';
 
+/** What a dead letter's copies in other subscriptions mean for this one. @type {Record<string, string>} */
+const COPIES = {
+  REDRIVEN: 'It has already been redriven, and this subscription still has its copy.',
+  MAYBE_REDRIVEN: 'It may already have been redriven from another subscription of this topic.',
+  HELD_ELSEWHERE: 'Another subscription of this topic holds it too, and the page "Dead letters" lists it there.',
+};
+
 /** By the first reason of a message. @type {Record<string, State>} */
 const STATES = {
   DONE: ['Done', 'good'],
@@ -44,7 +52,6 @@ const STATES = {
   FILTERED: ['Filtered', 'calm'],
   EXPIRED: ['Expired', 'calm'],
   LETTER_GONE: ['Dead letter removed', 'calm'],
-  NOT_STORED: ['Not stored', 'calm'],
   REDRIVEN_TO_OTHER: ['Not received', 'calm'],
   BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
 };
@@ -52,8 +59,20 @@ const STATES = {
 /** Whether the message may have become a dead letter that the server no longer remembers. @param {Admin.Subscription} subscription */
 const mayBeLetter = ({message, dead_letters: letters}) => Boolean(letters) && ['DONE', 'NOT_STORED'].includes(message.waits[0]?.reason);
 
+/** Whether the server cannot even tell that the subscription received the message. A redriven dead letter reaches only one
+ * subscription, and a restart forgets which. @param {Admin.Subscription} subscription */
+function isUnknown({message}) {
+  const reason = message.waits[0]?.reason;
+  return reason === 'NOT_STORED' || (reason === 'DONE' && !message.redriven_to && !sourceOf(message) && 'SluiceOriginalMessage' in (message.attributes ?? {}));
+}
+
+/** @param {Admin.Subscription} subscription with the explanation of a message */
+const reasonOf = (subscription) =>
+  isUnknown(subscription) ? 'The server no longer knows what happened to it' : waitOf(explained(subscription.message, subscription), subscription.now);
+
 /** @param {Admin.Subscription} subscription with the explanation of a message @returns {State} */
 function stateOf(subscription) {
+  if (isUnknown(subscription)) return ['Unknown', 'calm'];
   if (mayBeLetter(subscription)) return ['Done or dead letter', 'calm'];
   const {message} = subscription;
   return STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
@@ -108,10 +127,7 @@ const contentCard = (message) =>
           {class: 'body'},
           message.attributes && [
             h('h3', {}, 'Attributes'),
-            facts(
-              Object.entries(message.attributes).map(([name, value]) => [name, value || ' ']),
-              'pairs',
-            ),
+            facts(Object.entries(message.attributes), 'pairs'),
           ],
           h('h3', {}, 'Data'),
           payload(message.data),
@@ -129,9 +145,11 @@ function inSubscription(name, id) {
   let fate;
   const letterActions = () => {
     const source = messageLetters(name, () => goAfterDialog('dead-letters', {name}));
-    const selection = {which: {ids: [id]}, count: 1, names: [title]};
+    const selection = {which: {ids: [id]}, count: 1, names: [title], notes: repeatNotes(subscription.message)};
+    // The question says that it has been redriven.
+    const again = subscription.message.copy === 'REDRIVEN' ? {...selection, which: {ids: [id], again: true}} : selection;
     return [
-      action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
+      action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, again), {icon: 'redrive', style: 'primary'}),
       action([source.editNeeds, source.name], 'Edit and republish', () => source.edit(id), {icon: 'edit'}),
       action(['sluice.deadLetters.delete', source.name], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
@@ -157,6 +175,9 @@ function inSubscription(name, id) {
       const letter = [successor?.message, !isWaiting || isLetter ? message : undefined].find((each) => each && sourceOf(each));
       const failures = letter ? deliveriesOf(letter) : isWaiting ? message.failures : undefined;
       const isUncertain = mayBeLetter(subscription);
+      const doubt = isUnknown(subscription)
+        ? `This subscription may never have received it. If it has, the message ${isUncertain ? 'became a dead letter, or ' : ''}was acknowledged, deleted or skipped, or it expired.`
+        : isUncertain && 'It may have become a dead letter. If not, it was acknowledged, deleted or skipped, or it expired.';
       const [cause, originalId] = [causeOf(message), originalIdOf(message)];
       const pushes = rows(message.push_failures).map((each, i, all) => ({
         ...each,
@@ -165,7 +186,7 @@ function inSubscription(name, id) {
       return [
         heading({
           title,
-          badge: isLetter ? badge('Dead letter', 'bad') : badge(state, tone),
+          badge: isLetter ? badge(...(message.copy === 'REDRIVEN' ? STATES.REDRIVEN : STATES.DEAD_LETTERED)) : badge(state, tone),
           actions: isLetter ? letterActions() : isWaiting && messageActions(subscription, subscription.message),
           trail: [
             h('a', {href: address('subscriptions')}, 'Subscriptions'),
@@ -183,21 +204,18 @@ function inSubscription(name, id) {
                 'It came from ',
                 link('subscription', source),
                 originalId && [', where it was ', messageLink(source, originalId, `message ${originalId}`)],
-                '. A redrive returns it to that subscription.',
+                '. A redrive returns it to that subscription. ',
+                COPIES[message.copy ?? ''],
               ),
               evidence: cause && evidence('Cause', cause),
             })
           : whyPanel({
               tone,
               icon: tone === 'calm' ? 'info' : undefined,
-              headline: waitOf(message, now),
-              text: isUncertain
-                ? h('p', {}, 'It may have become a dead letter. If not, it was acknowledged, deleted or skipped, or it expired.')
-                : isGone
-                  ? h('p', {}, LETTER_GONE)
-                  : reasonsOf(message, now),
+              headline: reasonOf(subscription),
+              text: doubt || isGone ? h('p', {}, doubt || LETTER_GONE) : reasonsOf(message, now),
               remedy: [
-                letters && (isUncertain || tone === 'bad') && lettersButton('Find its dead letter', name, letters.topic, id),
+                (isUncertain || tone === 'bad') && lettersButton(isUnknown(subscription) ? 'Search the dead letters' : 'Find its dead letter', name, id),
                 state === 'Redriven' &&
                   successor &&
                   h('a', {class: 'button', href: address('message', {name: successor.name, id: message.new_id})}, 'Show what happened next'),
@@ -286,7 +304,7 @@ function inTopic(name, id) {
             cells: [
               messageLink(each.name, id, idOf(each.name)),
               badge(...stateOf(each)),
-              waitOf(explained(each.message, each), now),
+              reasonOf(each),
               isInBacklog(each) ? count(each.message.failures) : '–',
             ],
           })),

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of subscriptions: the backlog of a subscription of their dead letter topic.
 
-import {command, explainSubscription, get, pubsubPath, query, rows} from './api.js';
+import {command, explainSubscription, get, optional, pubsubPath, query, rows} from './api.js';
 import {ask, prepare} from './dialogs.js';
-import {act, address, go} from './live.js';
+import {h} from './dom.js';
+import {letterCount} from './letter_holders.js';
+import {doubtNotes} from './letter_list.js';
+import {address} from './live.js';
 import {preview} from './payload.js';
 import {publishMessage} from './pubsub_actions.js';
-import {capitalised, count, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
-import {ago, button, link} from './widgets.js';
+import {capitalised, count, counted, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
+import {ago, link} from './widgets.js';
 
 const PAGE_SIZE = 50;
 /** The start of the attributes that the server adds to a dead letter. */
@@ -28,16 +31,9 @@ export const originalIdOf = (message) => message.attributes?.[`${SOURCE}MessageI
 /** The last failure of a dead letter, as the server or a consumer has recorded it. @param {Admin.Message} message */
 export const causeOf = ({attributes = {}}) => attributes[`${SOURCE}DeliveryErrorMessage`] ?? attributes['dead-letter-reason'];
 
-/** A button that opens the dead letters of a subscription. They wait in a subscription of its dead letter topic.
- * @param {string} text @param {string} source @param {string} topic @param {string} [find] what to search for */
-export const lettersButton = (text, source, topic, find = '') =>
-  button(text, () =>
-    act(async () => {
-      const holders = rows((await prepare(get(`${pubsubPath(topic)}/subscriptions`))).subscriptions);
-      if (holders.length === 1) go('dead-letters', {name: holders[0], cause: source, find});
-      else go('topic', {name: topic});
-    }),
-  );
+/** What the user must know before sending a dead letter again, if anything. @param {Admin.Message} message */
+export const repeatNotes = ({copy}) =>
+  copy === 'REDRIVEN' ? ['This dead letter has already been redriven, so its subscription would get it a second time.'] : doubtNotes(Number(copy === 'MAYBE_REDRIVEN'));
 
 /** The attributes that the publisher gave. @param {Admin.Message} message */
 export const ownAttributes = (message) =>
@@ -55,9 +51,12 @@ async function readLetter(subscription, id) {
 /** @param {string} subscription @param {string} id */
 async function readForEdit(subscription, id) {
   const message = await readLetter(subscription, id);
-  const text = fromBase64(message.data)?.replace(/\r\n?/g, '\n');
-  if (text === undefined || !sourceOf(message)) throw new Problem('The console cannot edit this message, because its data is binary or it is not a dead letter.');
-  const {topic} = await get(pubsubPath(sourceOf(message)));
+  const text = fromBase64(message.data);
+  if (text === null || !sourceOf(message)) throw new Problem('The console cannot edit this message, because its data is binary or it is not a dead letter.');
+  const {topic, refusal, isMissing} = await optional(get(pubsubPath(sourceOf(message))));
+  const lead = `Message ${id} cannot be republished, because`;
+  if (refusal) throw new Problem(isMissing ? `${lead} its original subscription ${idOf(sourceOf(message))} does not exist.` : refusal);
+  if (!topic.includes('/')) throw new Problem(`${lead} the topic of its original subscription ${idOf(sourceOf(message))} was deleted.`);
   return {message, text, topic};
 }
 
@@ -73,14 +72,15 @@ async function edit(subscription, id, then) {
     text:
       `This publishes a new message to ${idOf(topic)} and deletes the dead letter. ` +
       'Unlike a redrive, it reaches every subscription of that topic.',
+    notes: repeatNotes(message),
     async submit({data}) {
       if (!published) await readLetter(subscription, id); // someone may have deleted it while the form was open
       published ??= await publishMessage(topic, {
-        data: data === text ? message.data : toBase64(data),
+        data: toBase64(data),
         orderingKey: message.ordering_key,
         attributes: ownAttributes(message),
       });
-      await command('messages:delete', {subscription, ids: [id]});
+      await command('messages:delete', {subscription, ids: [id], replaced: true});
       then?.();
       return `Republished message ${id} as message ${published} of ${idOf(topic)}.`;
     },
@@ -93,24 +93,28 @@ export const messageLetters = (subscription, then) => ({
   noun: 'message',
   hint: 'Find by id, data, attribute or key',
   consequence: 'Each message is delivered again to the subscription in which it failed. Other subscriptions get it only if they later seek back.',
+  deletion: 'If the dead letter topic has other subscriptions, they keep their copies, which are then listed instead.',
   columns: [
-    {title: 'Message', style: 'name'},
+    {title: 'Message', style: 'name whole'},
     {title: 'Data', style: 'wide'},
     {title: 'Failed in', style: 'key'},
     {title: 'Attempts', style: 'n'},
     {title: 'Failed', style: 'n'},
   ],
   async state() {
-    const {backlog: total, now} = await explainSubscription(subscription);
-    return {total, now};
+    const holder = await explainSubscription(subscription);
+    const duplicates = holder.duplicate_dead_letters;
+    const note = duplicates ? `This leaves out ${counted(duplicates, 'dead letter')} already redriven, or listed under another subscription of ${idOf(holder.topic)}.` : '';
+    return {total: letterCount(holder), now: holder.now, note};
   },
   async groups(filter) {
-    const found = await query('messages:groups', {subscription, filter});
+    const found = await query('messages:groups', {subscription, filter, distinct: true});
     return {
       ...found,
       groups: rows(found.groups).map((group) => ({
         ...group,
         key: group.source,
+        doubtful: group.maybe_redriven,
         time: group.last_publish_time,
         text: group.source ? `Not acknowledged by ${idOf(group.source)} in ${placeOf(group.source)}` : capitalised(group.text),
       })),
@@ -121,6 +125,7 @@ export const messageLetters = (subscription, then) => ({
       subscription,
       filter,
       source,
+      distinct: true,
       page_size: PAGE_SIZE,
       after: token,
     });
@@ -131,6 +136,8 @@ export const messageLetters = (subscription, then) => ({
       letters: messages.map((message) => ({
         id: message.message_id,
         name: `Message ${message.message_id}`,
+        isDoubtful: message.copy === 'MAYBE_REDRIVEN',
+        detail: message.copy === 'MAYBE_REDRIVEN' && h('small', {}, 'May have been redriven'),
         href: address('message', {name: subscription, id: message.message_id}),
         cells: [
           preview(message.data),
@@ -143,7 +150,7 @@ export const messageLetters = (subscription, then) => ({
   },
   select({filter, through}, source) {
     if (source === '' || !through) return null;
-    return {source, filter, all: !source && !filter, through};
+    return {source, filter, all: !source && !filter, through, distinct: true};
   },
   async redrive(which) {
     const done = await command('messages:redrive', {subscription, ...which});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists of messages that consume nothing: the backlog of a subscription, and the live tail of a topic.
 
-import {notLoaded, optional, query, rows} from './api.js';
+import {liveState, notLoaded, optional, query, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -12,6 +12,8 @@ import {clock, count, counted, date, idOf} from './text.js';
 import {publishCommand} from './welcome.js';
 import {waitOf} from './why.js';
 import {ago, button, clipped, empty, facts, messageLink, refused, table} from './widgets.js';
+
+/** @typedef {{topic: string, filter?: string}} Feed  What a tail follows. `filter` is a subscription's, and is missing if the viewer may not read it. */
 
 const PAGE_SIZE = 50;
 const TAIL_ROWS_MAX = 100;
@@ -68,7 +70,7 @@ export class Backlog {
       table(
         'Messages',
         [
-          {title: 'Message', style: 'name'},
+          {title: 'Message', style: 'name whole'},
           {title: 'Why'},
           {title: 'Data', style: 'wide'},
           {title: 'Ordering key', style: 'key'},
@@ -115,24 +117,29 @@ export class Tail {
   });
   filter = this.search.value;
 
-  /** @param {() => Promise<string>} topic @param {string} [subscription] leaves out what was redriven for another one */
-  constructor(topic, subscription) {
+  /** @param {() => Promise<Feed>} findFeed @param {string} [subscription] leaves out what was redriven for another one */
+  constructor(findFeed, subscription) {
     this.subscription = subscription;
-    this.findTopic = topic;
-    this.topic = '';
+    this.findFeed = findFeed;
+    this.feed = /** @type {Feed} */ ({topic: ''});
+  }
+
+  get topic() {
+    return this.feed.topic;
   }
 
   async load() {
     if (this.isPaused) return;
-    this.topic ||= await this.findTopic();
+    if (!this.topic) this.feed = await this.findFeed();
     const filter = this.search.value;
-    for (let calls = filter ? TAIL_SEARCH_CALLS_MAX : 1; calls > 0; --calls) {
+    for (let calls = filter || this.feed.filter ? TAIL_SEARCH_CALLS_MAX : 1; calls > 0; --calls) {
       const page = (this.last = !this.topic.includes('/')
         ? {...this.last, refusal: 'The topic was deleted.', isMissing: true}
         : await optional(
             query('messages:tail', {
               topic: this.topic,
               filter,
+              subscription_filter: this.feed.filter,
               after: filter === this.filter ? this.after : '',
               page_size: TAIL_ROWS_MAX,
             }),
@@ -197,7 +204,9 @@ export class Tail {
       this.isPaused = !this.isPaused;
       live.draw();
     };
-    const isLive = !this.isPaused && !live.isPaused;
+    const [state, tone] = this.isPaused ? ['Paused', 'calm'] : liveState();
+    const {filter} = this.feed;
+    const scope = filter ? " that match the subscription's filter" : filter === undefined ? ', including any that a filter excludes' : '';
     return h(
       'div',
       {class: 'card'},
@@ -210,8 +219,8 @@ export class Tail {
           button(this.isPaused ? 'Resume tail' : 'Pause tail', toggle, {icon: this.isPaused ? 'play' : 'pause'}),
           h(
             'span',
-            {class: `pulse ${isLive ? 'good' : 'calm'}`},
-            `Messages of ${idOf(this.topic)} as they are published. Watching does not consume them.`,
+            {class: `pulse ${tone}`},
+            tone === 'good' ? `Messages of ${idOf(this.topic)}${scope || ' as they are published'}. Watching does not consume them.` : `${state}. New messages do not appear.`,
           ),
         ),
         this.search.view(),
@@ -221,14 +230,14 @@ export class Tail {
         : table(
             'Live tail',
             [
-              {title: 'Message', style: 'name'},
+              {title: 'Message', style: 'name whole'},
               {title: 'Published'},
               {title: 'Data', style: 'wide'},
               {title: 'Attributes', style: 'key'},
               {title: 'Ordering key', style: 'key'},
             ],
             this.messages.map((message) => this.row(message)),
-            this.filter
+            this.filter || filter
               ? empty('search', 'Waiting for a message that matches')
               : empty(
                   'topic',

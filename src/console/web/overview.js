@@ -6,6 +6,7 @@ import {failureText} from './attempts.js';
 import {Charts} from './charts.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
+import {letterCount} from './letter_holders.js';
 import {listTopics} from './lists.js';
 import {address, cache, live} from './live.js';
 import {lossesCard, withoutRedriven} from './losses.js';
@@ -19,7 +20,7 @@ import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
 import {count, counted, idOf, placeOf, Problem, sentence} from './text.js';
 import {welcome} from './welcome.js';
 import {failingKeyLinks, hasUnnamedKeys, headlineOf, heldBanner, isHeld, statusBadge, statusOf, troubledKeysLine} from './why.js';
-import {action, badge, button, card, clipped, empty, heading, keyLink, link} from './widgets.js';
+import {action, ago, badge, button, card, clipped, empty, heading, keyLink, link} from './widgets.js';
 
 const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
@@ -28,21 +29,18 @@ const ROWS_READ = 25;
 const ROWS_READ_MAX = 500;
 const NODES_MS = 10_000;
 /** Dead letters come before a pause, which somebody has chosen. */
-const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'ERRORS', 'UNRESPONSIVE', 'KEY_HELD', 'THROTTLED', 'NO_TOPIC', 'HEALTHY', 'PAUSED'];
+const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'ERRORS', 'UNRESPONSIVE', 'KEY_HELD', 'THROTTLED', 'NO_TOPIC', 'HEALTHY', 'NO_MATCH', 'PAUSED'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
 
 /** @param {Row} row of a queue or subscription */
-const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row.dead_letters) || 0;
+const lettersOf = (row) => (row.topic ? row.dead_letters_of && letterCount(row) : row.dead_letters) || 0;
 /** A held server holds everything, so that says nothing about one queue or subscription. @param {Row} row */
 const ownStatusOf = (row) => (!isHeld(row) ? statusOf(row) : row.state === 'RUNNING' ? 'HEALTHY' : row.status);
 /** The status of a queue or subscription or, if it is healthy, of its worst key. @param {Row} row */
 const conditionOf = (row) => (ownStatusOf(row) === 'HEALTHY' && rows(row.troubled_keys)[0]?.status) || ownStatusOf(row);
 /** @param {Row} row */
-const isTroubled = (row) =>
-  conditionOf(row) !== 'HEALTHY' ||
-  Boolean(row.failing_key_count) ||
-  rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
+const isTroubled = (row) => conditionOf(row) !== 'HEALTHY' || Boolean(row.failing_key_count);
 /** @param {Row} row */
 const needsAttention = (row) => isTroubled(row) || lettersOf(row) > 0;
 
@@ -51,6 +49,9 @@ function unlessTooNew(error) {
   if (!(error instanceof Problem && error.status === 400)) throw error;
   return undefined;
 }
+
+/** @param {string} time @param {string} now */
+const failureAge = (time, now) => h('div', {}, h('small', {}, 'Last failure: ', ago(time, now)));
 
 /** @param {Row} row */
 function attentionItem(row) {
@@ -80,11 +81,11 @@ function attentionItem(row) {
           ? headlineOf(row)
           : row.topic && !sources
             ? 'It has a backlog, and its topic is a dead letter topic'
-            : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
+            : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried`,
       row.failing_key_count
         ? [row.status === 'PAUSED' ? '. Failing: ' : ': ', failingKeyLinks(row)]
         : row.status === 'FAILING' && failure?.key && [', last for the key ', keyLink(row.name, failure.key)],
-      words && clipped(words),
+      words && [clipped(words), failureAge((failure ?? push).time, row.now)],
       !isAboutKeys && hasUnnamedKeys(row) && h('p', {}, troubledKeysLine(row)),
     ),
     h('div', {}, letters > 0 && link('dead-letters', row.name, [counted(letters, 'dead letter'), icon('next')])),
@@ -92,13 +93,13 @@ function attentionItem(row) {
 }
 
 /** @param {Admin.Job} job */
-const jobItem = ({name, status, summary, now}) =>
+const jobItem = ({name, status, summary, now, last_failure_time: failed}) =>
   h(
     'li',
     {key: name},
     h('div', {class: 'name'}, link('job', name), h('small', {}, `job in ${placeOf(name)}`)),
     h('div', {}, statusBadge(status)),
-    h('div', {class: 'cause'}, status === 'PAUSED' ? 'The job does not run until it is resumed' : sentence(summary, now)),
+    h('div', {class: 'cause'}, status === 'PAUSED' ? 'The job does not run until it is resumed' : [sentence(summary, now), failed && failureAge(failed, now)]),
     h('div', {}),
   );
 

@@ -112,9 +112,11 @@ class Queue {
   bulkButtons() {
     const {name, queue} = this;
     const tab = this.tabs.choice.value;
-    if (tab === 'dead-letters') return queue.dead_letters > 0 && bulkButton('redrive', name, {});
+    const {part} = this.tabs;
+    const ignored = part instanceof TaskList || part instanceof LetterList ? part.filterText : '';
+    if (tab === 'dead-letters') return queue.dead_letters > 0 && bulkButton('redrive', name, {ignored});
     if (!queue.tasks || (tab !== 'tasks' && tab !== 'keys')) return null;
-    const preset = {key: this.tabs.part instanceof KeyList ? this.tabs.part.chosenKey : ''};
+    const preset = {key: part instanceof KeyList ? part.chosenKey : '', ignored};
     return [bulkButton('expedite', name, preset), bulkButton('delete', name, preset)];
   }
 

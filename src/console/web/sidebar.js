@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The navigation, with the project, the search for a task, the viewer, and the switches for refreshing and the colour scheme.
 
-import {isServerLate, token} from './api.js';
+import {liveState, token} from './api.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -80,7 +80,9 @@ function taskSearch() {
     event.preventDefault();
     // On the pages of a queue, it searches that queue.
     const [queue = ''] = parameter('name').match(/^projects\/[^/]+\/locations\/[^/]+\/queues\/[^/]+/) ?? [];
+    const {hash} = location;
     go('find-task', {find: event.target.elements.find.value.trim(), name: queue});
+    if (location.hash === hash) live.reopen(); // the same search, which the browser takes for no change
     event.target.reset();
   };
   return h(
@@ -91,9 +93,10 @@ function taskSearch() {
   );
 }
 
-/** @param {{section: string, letters: number, isOffline: boolean, openProject: (project: string) => void, logOut: () => void}} state */
-export function sidebar({section, letters, isOffline, openProject, logOut}) {
+/** @param {{section: string, letters: number, openProject: (project: string) => void, logOut: () => void}} state */
+export function sidebar({section, letters, openProject, logOut}) {
   const viewer = session.viewer;
+  const [state, tone] = liveState();
   const toggle = () => {
     live.isPaused = !live.isPaused;
     live.draw();
@@ -134,11 +137,7 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
       h(
         'div',
         {class: 'line'},
-        h(
-          'span',
-          {class: `pulse ${isOffline ? 'bad' : isServerLate() ? 'warn' : live.isPaused ? 'calm' : 'good'}`, role: 'status'},
-          isOffline ? 'Offline' : isServerLate() ? 'No response' : live.isPaused ? 'Not refreshing' : 'Live',
-        ),
+        h('span', {class: `pulse ${tone}`, role: 'status'}, state),
         button('', toggle, {
           icon: live.isPaused ? 'play' : 'pause',
           style: 'quiet',

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Subscription: why its messages wait, its charts, backlog, receivers and settings.
 
-import {explainSubscription, notLoaded, pubsubPath, rows} from './api.js';
+import {explainSubscription, get, notLoaded, optional, pubsubPath, rows} from './api.js';
 import {attemptsView, failureText, requestLine} from './attempts.js';
 import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
+import {lettersButton} from './letter_holders.js';
 import {address, parameter} from './live.js';
-import {lettersButton, sourceOf} from './message_letters.js';
+import {sourceOf} from './message_letters.js';
 import {Backlog, Tail} from './messages.js';
+import {may} from './permissions.js';
 import {deleteSubscription, editSubscription, purgeSubscription, seek, SUBSCRIPTION_SETTINGS} from './pubsub_actions.js';
 import {settingsTab} from './settings.js';
 import {oldestOf, topicLink} from './tables.js';
@@ -69,6 +71,12 @@ function receiversView({name, now, push, push_failures: failures, receivers}) {
   );
 }
 
+/** @param {string} name @returns {Promise<import('./messages.js').Feed>} */
+async function readFeed(name) {
+  const settings = may(['pubsub.subscriptions.get', name]) ? await optional(get(pubsubPath(name))) : {};
+  return settings.topic ? {topic: settings.topic, filter: settings.filter ?? ''} : {topic: (await explainSubscription(name)).topic};
+}
+
 class Subscription {
   section = 'subscriptions';
   name = parameter('name');
@@ -80,7 +88,7 @@ class Subscription {
   /** @type {Tabs} */
   tabs = new Tabs({
     backlog: ['Backlog', () => new Backlog(this.name, () => this.subscription), ['sluice.messages.peek', this.name]],
-    tail: ['Live tail', () => new Tail(async () => (await explainSubscription(this.name)).topic, this.name), ['sluice.messages.peek']],
+    tail: ['Live tail', () => new Tail(() => readFeed(this.name), this.name), ['sluice.messages.peek']],
     receivers: ['Receivers', () => ({load: async () => {}, view: () => receiversView(this.subscription)})],
     settings: ['Settings', () => settingsTab(SUBSCRIPTION_SETTINGS, () => pubsubPath(this.name)), ['pubsub.subscriptions.get', this.name]],
   });
@@ -120,7 +128,7 @@ class Subscription {
           evidence(
             'Dead letters',
             `${count(letters.sent)} sent to ${idOf(letters.topic)} since the server started`,
-            lettersButton('Show dead letters', name, letters.topic),
+            lettersButton('Show dead letters', name),
           ),
       ],
     });

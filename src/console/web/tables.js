@@ -2,6 +2,7 @@
 // Tables of queues and subscriptions, from rows of the overview call.
 
 import {h} from './dom.js';
+import {letterCount} from './letter_holders.js';
 import {setRunning} from './queue_actions.js';
 import {between, capitalised, count, idOf, rate, rateLimit, span} from './text.js';
 import {headlineOf, statusBadge, statusOf} from './why.js';
@@ -101,7 +102,7 @@ export const subscriptionTable = (subscriptions, rates, otherwise) =>
       cells: [
         nameCell('subscription', row.name, row.shard),
         statusBadge(statusOf(row)),
-        row.dead_letters_of && row.backlog ? link('dead-letters', row.name, 'Holds dead letters') : headlineOf(row),
+        row.dead_letters_of && letterCount(row) ? link('dead-letters', row.name, 'Holds dead letters') : headlineOf(row),
         topicLink(row),
         figure(row.backlog),
         figure(row.leased),

@@ -8,6 +8,7 @@ import {KEY_COLUMN, keyCell, taskLink} from './attempts.js';
 import {Portions, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
+import {icon} from './icons.js';
 import {KeySearch} from './key_search.js';
 import {listAll} from './lists.js';
 import {cache, live, parameter, remember} from './live.js';
@@ -15,7 +16,7 @@ import {mayHere} from './permissions.js';
 import {shownUrl} from './secrets.js';
 import {session} from './session.js';
 import {LOOKUP_MS, TaskSearch} from './task_search.js';
-import {capitalised, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence} from './text.js';
+import {capitalised, clock, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, relative, sentence} from './text.js';
 import {statusBadge} from './why.js';
 import {ago, button, card, clipped, empty, heading, keyLink, nameCell, table} from './widgets.js';
 
@@ -67,6 +68,7 @@ function searchView(search) {
     ],
   }));
   return [
+    search.time && !isRunning && h('p', {class: 'note searched'}, icon('clock'), `Searched at ${clock(search.time)} (${relative(search.time, now)}). These results are not refreshed.`),
     table('Tasks', columns, list, empty('search', isRunning ? 'Searching…' : isDone ? 'No task matches' : 'No task matches so far')),
     h(
       'div',

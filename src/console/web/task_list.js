@@ -97,6 +97,11 @@ export class TaskList {
     this.hasRun = hasRun;
   }
 
+  /** The chosen state, as its button names it. */
+  get filterText() {
+    return this.state.value && this.state.options[this.state.value];
+  }
+
   get historyAddress() {
     return address(this.key ? 'key' : 'queue', {name: this.queue, key: this.key, tab: 'history'});
   }

@@ -4,7 +4,7 @@
 
 import {query} from './api.js';
 import {live} from './live.js';
-import {idOf, Problem} from './text.js';
+import {idOf, later, Problem} from './text.js';
 
 /** The search waits for the viewer after this many rows or calls. */
 const ROWS_AT_ONCE = 50;
@@ -22,7 +22,10 @@ export async function lookUpTask(name) {
 export class TaskSearch {
   /** In the server's order, which has exact matches first. @type {Admin.Task[]} */
   tasks = [];
-  now = '';
+  /** The server's time at the first page, which is the age of the results. */
+  time = '';
+  /** The browser's time at that moment. Unlike `performance.now()`, it goes on while a laptop sleeps. */
+  startMs = 0;
   /** How far the server has looked. */
   extent = '';
   /** Why the server refused the search. */
@@ -37,6 +40,11 @@ export class TaskSearch {
     this.portions = portions;
   }
 
+  /** The server's time, as far as it follows from the browser's. */
+  get now() {
+    return this.time && later(this.time, (Date.now() - this.startMs) / 1000);
+  }
+
   get isRunning() {
     const {count} = this.portions;
     return !this.isDone && this.calls < count * CALLS_AT_ONCE && this.tasks.length < count * ROWS_AT_ONCE;
@@ -47,7 +55,7 @@ export class TaskSearch {
     try {
       const page = await query('tasks:search', {...this.request, page_size: ROWS_AT_ONCE, page_token: this.token});
       this.tasks.push(...page.tasks);
-      this.now = page.now;
+      if (!this.time) Object.assign(this, {time: page.now, startMs: Date.now()});
       this.extent = page.searched.summary;
       this.token = page.next_page_token ?? '';
       this.isDone = !this.token;

@@ -45,7 +45,7 @@ class Topic {
   /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof explainSubscriptions>>>>} */
   cached = cache(SUBSCRIPTIONS_MS);
   tabs = new Tabs({
-    tail: ['Live tail', () => new Tail(async () => this.name), ['sluice.messages.peek', this.name]],
+    tail: ['Live tail', () => new Tail(async () => ({topic: this.name, filter: ''})), ['sluice.messages.peek', this.name]],
     settings: ['Settings', () => settingsTab(TOPIC_SETTINGS, () => pubsubPath(this.name)), ['pubsub.topics.get', this.name]],
   });
 

@@ -109,6 +109,7 @@ const TONES = {
   UNRESPONSIVE: 'warn',
   KEY_HELD: 'warn',
   NO_TOPIC: 'warn',
+  NO_MATCH: 'warn',
   SCHEDULED: 'calm',
   DUE: 'info',
   IN_FLIGHT: 'info',
@@ -120,6 +121,8 @@ const TONES = {
 };
 /** The API also calls a task EXHAUSTED if a status in `no-retry` ended it at once. @type {Record<string, string>} */
 const STATE_NAMES = {EXHAUSTED: 'Failed'};
+/** The warnings that take the place of the status HEALTHY, the most urgent first. */
+const WARNING_STATUSES = {KEY_BLOCKED: 'BLOCKED', KEY_HELD: 'KEY_HELD', FILTER_DROPS_ALL: 'NO_MATCH'};
 /** @type {Record<Tone, import('./icons.js').Icon>} */
 const ICONS = {good: 'check', warn: 'clock', bad: 'alert', calm: 'pause', info: 'clock'};
 
@@ -133,13 +136,13 @@ export const statusBadge = (status) => badge(STATE_NAMES[status] ?? wordsOf(stat
 /** Whether the server holds its deliveries. @param {{waits: Admin.Reason[]}} resource */
 export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reason === 'HELD');
 /** The status that the console shows. The API reports held deliveries as a pause, but resuming does not end them. It also
- * calls a subscription healthy after one failure, even if a key then waits for minutes.
+ * calls a subscription healthy after one failure, even if a key then waits for minutes, and if its filter drops every message.
  * @param {Admin.Queue | Admin.Subscription} resource */
 export function statusOf(resource) {
   if (isHeld(resource)) return 'HELD';
   if (resource.status !== 'HEALTHY') return resource.status;
   const warnings = rows(resource.warnings).map(({reason}) => reason);
-  return warnings.includes('KEY_BLOCKED') ? 'BLOCKED' : warnings.includes('KEY_HELD') ? 'KEY_HELD' : 'HEALTHY';
+  return Object.entries(WARNING_STATUSES).find(([reason]) => warnings.includes(reason))?.[1] ?? 'HEALTHY';
 }
 
 /** @param {{warnings: Admin.Reason[]}} queue */

@@ -102,16 +102,17 @@ export const NO_PERMISSION = 'You do not have permission to see this';
 /** In place of a part that the server did not provide. @param {import('./api.js').Json} response of `optional` */
 export const refused = (response) => empty('lock', response.isMissing ? 'Not found' : NO_PERMISSION, response.refusal);
 
-/** Values with their names; those without a value are left out. @param {[string, Child][]} list @param {string} [style] */
+/** Values with their names; those without a value are left out, except that `pairs` keep empty texts.
+ * @param {[string, Child][]} list @param {string} [style] */
 export const facts = (list, style = 'facts') =>
   h(
     'dl',
     {class: style},
-    list.map(([name, value]) => (value || value === 0) && h('div', {}, h('dt', {}, name), h('dd', {}, value))),
+    list.map(([name, value]) => (value || value === 0 || (value === '' && style === 'pairs')) && h('div', {}, h('dt', {}, name), h('dd', {}, value))),
   );
 
 /**
- * `style`: `n` is for numbers, `name` and `key` shorten long texts, `wide` takes the remaining width, and `tools` hides the title.
+ * `style`: `n` is for numbers, `name` and `key` shorten long texts unless they are `whole`, `wide` takes the remaining width, and `tools` hides the title.
  * @typedef {{title: string, style?: string, head?: Child}} Column
  * @typedef {{key: string, cells: Child[], more?: Child}} Row  `more` is shown below the row
  */
