@@ -110,10 +110,12 @@ sluice_binary_test(pages_browser
   COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/console/pages_test.mjs"
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
   LABELS browser TIMEOUT 3600 SKIP 77)
-sluice_binary_test(pages_lists_soak
-  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/console/lists_suite.mjs" --soak
-    --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
-  LABELS soak-only TIMEOUT 1800 SKIP 77)
+foreach(suite lists edits copies)
+  sluice_binary_test(pages_${suite}_soak
+    COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/console/${suite}_suite.mjs" --soak
+      --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
+    LABELS soak-only TIMEOUT 1800 SKIP 77)
+endforeach()
 
 # Each of these tests runs over gRPC and REST. Exit code 77 means "skipped": a dependency is not installed.
 sluice_binary_test(conformance_go BOTH_MODES
