@@ -13,7 +13,7 @@ import {Problem, Unreachable} from './text.js';
  *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged, 'jobs:list': Admin.JobPage,
  *   'jobs:preview': Admin.JobPreview, 'jobs:run': Admin.Job,
  *   'keys:update': Admin.KeyChanged, 'keys:pause': Admin.KeyChanged, 'keys:resume': Admin.KeyChanged,
- *   'keys:retry': Admin.KeyChanged, 'keys:erase': Admin.KeyChanged, 'dead-letters:unlock': Json,
+ *   'keys:retry': Admin.KeyChanged, 'keys:erase': Admin.KeyChanged,
  *   'tasks:history': Admin.TaskHistory, 'tasks:find': Admin.FoundTasks, 'tasks:select': Admin.SelectedTasks,
  *   'tasks:search': Admin.SearchedTasks,
  *   'tasks:replay': Admin.TasksChanged, 'tasks:expedite': Admin.TasksChanged, 'tasks:delete': Admin.TasksChanged,
@@ -160,7 +160,6 @@ function bodyOf(method, body) {
 const DISPENSABLE = {
   'dead-letters:list': 'allow_partial',
   'dead-letters:groups': 'allow_partial',
-  'dead-letters:delete': 'replaced',
   'messages:peek': ['source', 'distinct'],
   'messages:groups': 'distinct',
   'messages:redrive': 'distinct',

@@ -86,9 +86,6 @@ export async function rangeOf(queue, {from, before}) {
  * @param {Kind} kind @param {Record<(typeof COUNTS)[number], number>} sums @param {string} [keptSince] */
 function notesOf(kind, sums, keptSince) {
   const skipped = kind === 'replay' ? 'already replayed with this replay id' : 'whose name a waiting task has';
-  const advice = sums.will_be_skipped
-    ? 'A redrive would repeat those that were already replayed.'
-    : 'Unless a replay has already sent them, a redrive is the better way, because it also removes the dead letters.';
   /** @param {number} n @param {string} which @param {string} [noun] */
   const leftOut = (n, which, noun = 'task') => (n ? `This leaves out ${counted(n, noun)} ${which}.` : '');
   return [
@@ -97,7 +94,7 @@ function notesOf(kind, sums, keptSince) {
     leftOut(sums.earlier_replays, 'that a replay created'),
     leftOut(sums.failed, 'that failed or expired. To send those again, redrive their dead letters'),
     leftOut(sums.redriven, 'already redriven, or created again under the same name'),
-    sums.dead_letters ? `This includes ${counted(sums.dead_letters, 'task')} still among the dead letters. ${advice}` : '',
+    leftOut(sums.dead_letters, 'still among the dead letters, which only a redrive sends'),
     keptSince ? `The history only goes back to ${date(keptSince)}, so earlier tasks are left out.` : '',
     sums.never_attempted
       ? `This includes ${counted(sums.never_attempted, 'task')} scheduled for later. To send only the tasks that have failed, open the key and press Retry.`
@@ -124,7 +121,6 @@ async function select(kind, queue, values, report) {
     report(`Counted ${count(total)} so far.`);
   } while (token);
   if (kind === 'replay') batches.reverse(); // the history is newest first
-  if (!total) sums.dead_letters = 0;
   const notes = notesOf(kind, sums, keptSince);
   if (!total) throw new Problem([`No ${ACTIONS[kind].noun} matches.`, ...notes].join(' '));
   return {batches, total, notes, key: values.key, replayId: values.replay_id};
