@@ -35,7 +35,8 @@ Status Replica::AppendFrame(const journal::Position& position, std::string_view 
 Status Replica::AppendWaiting() {
   for (; !waiting_.empty(); waiting_.pop_front()) {
     const std::string& payload = waiting_.front();
-    const std::uint64_t bytes = 2 * payload.size();  // in the log and in the store
+    // In the store, and in the log, where a frame that does not fit leaves the rest of a segment.
+    const std::uint64_t bytes = 3 * payload.size();
     if (bytes > room_bytes_) break;
     // Decoded first: a frame that this build cannot read must not get into the log.
     SLUICE_ASSIGN_OR_RETURN(const DecodedFrame decoded, DecodeFrame(payload));
