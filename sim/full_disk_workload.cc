@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/full_disk_workload.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -30,7 +31,18 @@ class FullDiskWorkload final : public Workload {
   }
 
   void ServerCrashed() override {}
-  void FaultsStopped() override {}
+  /// A cluster has no owner while no node has room for the frames that it lacks. It must resume
+  /// once an operator adds space.
+  void FaultsStopped() override {
+    world_.loop().At(world_.now() + absl::Minutes(1), [this] {
+      const auto can_serve = [](const SimServer* each) {
+        return each->is_running() || each->is_following();
+      };
+      if (std::ranges::any_of(world_.machines(), can_serve)) return;
+      ++world_.report().counts["clusters without room on any node"];
+      for (SimServer* each : world_.machines()) each->LeaveFree(std::nullopt);
+    });
+  }
 
   bool IsDrained() override {
     if (!std::exchange(has_left_disk_full_, true)) LeaveDiskFull();

@@ -47,6 +47,7 @@ void SimNode::Kill(bool is_power_cut) {
   member_.reset();
   replica_.reset();
   unsynced_.clear();
+  sent_payload_.clear();
   tick_at_ = absl::InfiniteFuture();
   is_sync_planned_ = is_leaving_ = false;
   SimServer::Kill(is_power_cut);
@@ -183,6 +184,7 @@ void SimNode::LogSentFrame() {
     });
   }
   if (!position.ok()) return Exit();
+  sent_payload_.clear();
   sent_.position = *position;
   lane().OnCommitted(sent_.frame.number);
   unsynced_.push_back(std::move(sent_));

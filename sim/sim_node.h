@@ -32,6 +32,9 @@ class SimNode final : public SimServer,
 
   /// Recovers, and starts as a standby.
   Status Start() override;
+  [[nodiscard]] bool is_following() const override {
+    return replica_ && !replica_->waits_for_space();
+  }
   void Kill(bool is_power_cut) override;
   void Freeze(Duration span) { process().Freeze(span); }
   void CutOff(Duration span) { connection_.CutUntil(world_.now() + span); }
@@ -52,6 +55,8 @@ class SimNode final : public SimServer,
  private:
   void AppendFrame(const engine::Frame& frame) override;
   void SyncReplica() override;
+  [[nodiscard]] std::uint64_t unlogged_bytes() const override { return sent_payload_.size(); }
+  [[nodiscard]] bool IsReplayUnknown() const override { return !is_up(); }
   [[nodiscard]] bool HasLease(Duration passed) const override;
 
   void OnAppended(std::uint64_t tag, const StatusOr<journal::Offset>& offset) override;

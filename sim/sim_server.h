@@ -84,6 +84,8 @@ class SimServer : private engine::LaneHost {
 
   /// Recovers and starts serving. Errors: those of recovery.
   virtual Status Start();
+  /// Whether the server is a standby that could take over.
+  [[nodiscard]] virtual bool is_following() const { return false; }
   [[nodiscard]] bool is_running() const { return lane_ != nullptr; }
 
   /// Kills the process. A power cut also loses all data that was not synced.
@@ -148,6 +150,12 @@ class SimServer : private engine::LaneHost {
   virtual void AppendFrame(const engine::Frame& frame);
   /// Lets a standby store the frames that it has, and look at its disk.
   virtual void SyncReplica() {}
+  /// The size of a frame that the journal has not accepted yet. The lane does not count its
+  /// messages.
+  [[nodiscard]] virtual std::uint64_t unlogged_bytes() const { return 0; }
+  /// Whether the next start may replay more than the reserve file covers, as a node's may after a
+  /// power cut. The other program then waits for that start.
+  [[nodiscard]] virtual bool IsReplayUnknown() const { return false; }
   void ApplyLater(LoggedFrame logged);
   /// Compacts the log. The flush is partial, so a crash can interrupt the work at any batch.
   Status FlushAndCompact();
