@@ -93,8 +93,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "no receiver is connected; start a subscriber, or read the messages with `sluice "
              "pull`";
     case MessageReason::kNoCredit:
-      return "every subscriber holds as many messages as its client's flow control settings allow; "
-             "it gets more when it acknowledges some";
+      return "every subscriber holds as many messages as its client's flow control settings allow, "
+             "or has no limit and confirms none; it gets more when it acknowledges some";
     case MessageReason::kUnread:
       return fmt::format(
           "{} unread at a subscriber that is full; unread messages lose no attempts, and are "

@@ -96,6 +96,8 @@ struct UnreadLeases::Stream {
 
   [[nodiscard]] bool is_open() const { return group != nullptr; }
   [[nodiscard]] bool has_limit() const { return limit.messages > 0 || limit.bytes > 0; }
+  /// Google's clients announce at least one of these, so this is a client that reads all it gets.
+  [[nodiscard]] bool is_plain() const { return !has_limit() && !confirms_receipt && !account; }
   [[nodiscard]] bool is_behind() const { return kept_through != 0; }
   void CatchUp() {
     if (std::exchange(kept_through, 0) != 0) --group->behind;
@@ -119,7 +121,8 @@ UnreadLeases::Stream* UnreadLeases::Find(ReceiverId id) const {
 // Python and Go v1 confirm messages without announcing it. They stop reading only while they hold
 // others, and extend those. If nobody extends any, a message that was not named may have been read.
 bool UnreadLeases::IsLikelyToConfirm(const Stream& stream, Time now) const {
-  return stream.confirms_receipt || now - last_extension_ <= kExtensionGapMax;
+  return stream.confirms_receipt ||
+         (!stream.is_plain() && now - last_extension_ <= kExtensionGapMax);
 }
 
 // --- Streams ---
@@ -294,7 +297,7 @@ std::int64_t UnreadLeases::ShareOf(const Stream* stream, std::int64_t limit) {
 }
 
 std::optional<std::int64_t> UnreadLeases::RoomWithoutLimit(const Stream* stream, Time now) const {
-  if (stream == nullptr || stream->has_limit()) return std::nullopt;
+  if (stream == nullptr || stream->has_limit() || stream->is_plain()) return std::nullopt;
   // A client that confirms nothing may collect many messages before it acknowledges the first.
   // Keep spares none of those.
   if (now >= stream->first_sent + kFirstReceiptMax &&
