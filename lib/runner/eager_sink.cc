@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "runner/create_results.h"
@@ -44,7 +45,9 @@ class EagerSink final : public SinkPort {
 
   void Write(std::uint64_t number, Record record) override {
     std::optional<RecordTask> task = builder_.Build(number, std::move(record), state());
-    if (task) writer_->Add(number, *std::move(task));
+    if (!task) return;
+    if (task->record != nullptr) large_records_.emplace(number, std::move(task->record));
+    writer_->Add(number, *std::move(task));
   }
 
   void Poll() override {
@@ -68,9 +71,11 @@ class EagerSink final : public SinkPort {
 
   void OnResult(const RecordId& id, const RecordMapper::Task& task,
                 const sink::CreateOutcome& outcome) {
+    const auto large = large_records_.extract(std::get<std::uint64_t>(id));
     if (!outcome) return state().OnTask(std::get<std::uint64_t>(id));
-    state().OnFailure(Classify(*outcome, builder_.mapper()),
-                      {.id = id, .record = {}, .task = task, .cause = *outcome});
+    state().OnFailure(
+        Classify(*outcome, builder_.mapper()),
+        {.id = id, .record = large ? *large.mapped() : Record(), .task = task, .cause = *outcome});
   }
 
   StatusOr<bool> MaySend(const RecordId& id) {
@@ -89,6 +94,7 @@ class EagerSink final : public SinkPort {
   }
 
   TaskBuilder builder_;
+  std::map<std::uint64_t, std::shared_ptr<const Record>> large_records_;  // of open creates
   const std::shared_ptr<Gauges> gauges_ = std::make_shared<Gauges>();
   std::unique_ptr<RecordWriter> writer_;
   std::unique_ptr<FailedRecords> failed_;  // null with the policy `fail`

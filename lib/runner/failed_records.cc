@@ -11,8 +11,6 @@
 namespace sluice::runner {
 namespace {
 
-// A message can have 10 MB, of which its attributes need less than the rest.
-constexpr std::size_t kPublishedTaskBytesMax = 9'500'000;
 constexpr Duration kTopicCheckInterval = absl::Seconds(1);
 
 std::string MessageOf(const FailedRecord& failed) {
@@ -139,10 +137,8 @@ Status FailedRecords::Store() {
   }
   for (const FailedRecord& failed : storing_) {
     current_ = &failed.record;
-    // A message has room for either the task or the record, and encoding can make a task too large.
-    const bool has_task =
-        failed.task &&
-        (!is_topic_ || (!is_table_ && failed.task->ByteSizeLong() <= kPublishedTaskBytesMax));
+    // A message has room for either the task or the record.
+    const bool has_task = failed.task && (!is_topic_ || failed.record.text.empty());
     const RecordMapper::Task* const task = has_task ? &*failed.task : nullptr;
     SLUICE_RETURN_IF_ERROR(letters_->Offer({queue_, task, MessageOf(failed), failed.cause}));
   }

@@ -42,7 +42,9 @@ using RecordId = std::variant<std::uint64_t, std::string>;
 
 struct FailedRecord {
   RecordId id;
-  Record record;  // only its place, if the service has refused the task of anything but a row
+  /// If the service has refused the task, this has only the place, except for a row and for
+  /// RecordTask::record.
+  Record record;
   std::optional<RecordMapper::Task> task;  // if it was sent
   sink::Failure cause;
 

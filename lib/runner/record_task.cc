@@ -9,6 +9,9 @@
 namespace sluice::runner {
 namespace {
 
+// A message can have 10 MB, of which its attributes need less than the rest.
+constexpr std::size_t kPublishedTaskBytesMax = 9'500'000;
+
 RecordTask& HandedOver(const sink::AnyRecord& record) {
   return **static_cast<RecordTask* const*>(record.value);
 }
@@ -34,7 +37,11 @@ std::optional<RecordTask> TaskBuilder::Build(std::uint64_t number, Record record
   ParsedRecord parsed;
   const Status syntax = ParseRecord(std::move(record), wants_fields_, &parsed);
   StatusOr<RecordTask> task = syntax.ok() ? TaskOf(parsed) : syntax;
-  if (task.ok()) return *std::move(task);
+  if (task.ok()) {
+    if (task->task.ByteSizeLong() > kPublishedTaskBytesMax)
+      task->record = std::make_shared<const Record>(std::move(parsed.record));
+    return *std::move(task);
+  }
   state.OnFailure(syntax.ok() ? Fault::kMisfit : Fault::kMalformed,
                   {.id = number,
                    .record = std::move(parsed.record),

@@ -25,6 +25,8 @@ namespace sluice::runner {
 struct RecordTask {
   RecordMapper::Task task;
   std::string key;  // its digest becomes the name; empty if the run has no task ids
+  /// Set if encoding has made the task too large for a dead-letter topic, which then gets this.
+  std::shared_ptr<const Record> record = nullptr;
 };
 
 /// Builds the tasks of a run on any source but a table.

@@ -111,6 +111,7 @@ void RunState::GiveBack(std::uint64_t number) {
     std::uint64_t& first = first_of_sequence_.try_emplace(*entry.sequence, number).first->second;
     first = std::min(first, number);
   }
+  ++given_back_;
   to_return_.push_back(std::move(entry.begin));
   if (!first_given_back_ || number < first_given_back_->first)
     first_given_back_.emplace(number, std::move(entry.place));

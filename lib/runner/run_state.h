@@ -98,6 +98,7 @@ class RunState {
   [[nodiscard]] std::int64_t held() const { return std::ssize(held_); }
   /// The error of the first held record. Requires: there is one.
   [[nodiscard]] Status first_held() const { return held_.front().ToStatus(); }
+  [[nodiscard]] std::uint64_t given_back() const { return given_back_; }
   /// The place of the earliest record that was given back.
   [[nodiscard]] std::optional<std::string> first_given_back() const;
   /// Whether creates and dead letters are retried beyond their attempts. That is so if no later run
@@ -141,6 +142,7 @@ class RunState {
   bool is_guarding_;
   bool has_unstored_ = false;
   std::uint64_t bad_records_ = 0;
+  std::uint64_t given_back_ = 0;
 
   std::uint64_t next_number_ = 0;
   absl::flat_hash_map<std::uint64_t, Entry> entries_;  // open, held and failing

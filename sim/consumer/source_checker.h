@@ -11,8 +11,8 @@
 //   - A good message loses no delivery attempt through another key's bad message, or a stop.
 //   - The tasks of each key of an ordered queue are created in order.
 //   - A record becomes a second task only for a reason, and never with exactly-once delivery.
-//     A bad record that the sink can see is no such reason: after its correction and another run,
-//     each record is one task.
+//     A bad record that the sink can see is not such a reason: after its correction and another
+//     run, each record is one task.
 //   - A run on a file without checkpoints outlasts an outage, and says what a new run would repeat.
 //   - A stop ends a run in time.
 

@@ -175,7 +175,7 @@ class Files(SinkTest):
     def test_a_run_that_the_server_ends_says_what_a_new_one_would_repeat(self):
         text = lines([*records(2), json.dumps({"id": "x" * (2 << 20)})])
         output = self.sink("--from", self.write("a.json", text), "--sink.in-flight.max-tasks", "1", code=1)
-        self.assertRegex(output, r"a new run would create tasks again for the records before \S*a.json:3")
+        self.assertRegex(output, r"a new run would create tasks again.* up to \S*a.json:3 from the input, but keep \S*a.json:3,")
 
     def test_a_stray_quote_does_not_swallow_rows(self):
         self.assertIn("a.tsv:2: a quote", self.resume("a.tsv", 'id\tname\n1\t"Big\n2\tLamp\n3\t15"\n', code=1))
