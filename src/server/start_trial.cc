@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "config/engine_call.h"
 #include "config/plan/execution.h"
 #include "config/plan/plan_text.h"
 #include "config/shard_rules.h"
@@ -46,6 +48,8 @@ Status StartTrial::Open(const Compatibility& compatibility, const SigningFile& s
   trial.log.segment_bytes_first = kTrialSegmentBytes;
   engine::Engine::Dependencies dependencies;
   dependencies.clock = &clock_;
+  // A queue with tasks refuses some updates, so its copy gets one too.
+  std::vector<engine::Command> stand_ins;
   // There may be no data yet, or a running server may replace a file while we read.
   for (int tries = reads_data && !options.in_memory ? kCopyTriesMax : 0;
        tries > 0 && copy_ == nullptr; --tries) {
@@ -53,11 +57,16 @@ Status StartTrial::Open(const Compatibility& compatibility, const SigningFile& s
       copy_ = copy->store.get();
       dependencies.store = std::move(copy->store);
       backlogs_ = std::move(copy->backlogs);
+      core::NewTask task;
+      task.request.url = "http://stand-in.invalid/";
+      for (const QueueName& queue : copy->queues_with_tasks)
+        stand_ins.emplace_back(engine::CreateTask{queue, task});
     } else {
       why_no_copy_ = copy.status();
     }
   }
   SLUICE_ASSIGN_OR_RETURN(engine_, MemoryEngine::Create(trial, std::move(dependencies), nullptr));
+  config::CallAll(*engine_, std::move(stand_ins), config::kDeclarationWaitMax);
   return {};
 }
 

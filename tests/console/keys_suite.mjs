@@ -220,7 +220,7 @@ test('a queue that has tasks refuses to become ordered, and names the way out', 
   const tab = await open(pageOf('queue', queue, '&tab=settings'), server.address);
   tab.expectErrors(/status of 400/);
   await tab.press('Edit');
-  await tab.submit('Save', {Ordered: true}, /^Ordered: .*has 1 task.*sluice tasks export/);
+  await tab.submit('Save', {Ordered: true}, /^Ordered: .*has tasks.*sluice tasks export/);
 });
 
 test('changing an option of a queue keeps the other options and overrides', async () => {

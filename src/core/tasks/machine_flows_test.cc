@@ -123,6 +123,12 @@ TEST(Flows, OrderIsTurnedOnOnlyInAnEmptyQueueAndThenHoldsForEveryTask) {
       EXPECT_TRUE(h.CreateTask("q", TaskWithKey(key)).value().body->is_ordered);
     EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered rate=5/s")).ok());
     EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("on")).ok());
+    Add(h, "a");
+    EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered")).ok())
+        << "all tasks are still ordered";
+    EXPECT_TRUE(h.UpdateQueue("q", WithFlowControl("on")).ok());
+    Add(h, "c");
+    EXPECT_FALSE(h.UpdateQueue("q", WithFlowControl("ordered")).ok());
   }
 }
 

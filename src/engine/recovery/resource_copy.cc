@@ -75,6 +75,20 @@ StatusOr<std::map<std::string, std::uint64_t>> CountBacklogs(const store::Store&
   return backlogs;
 }
 
+StatusOr<std::vector<QueueName>> FindQueuesWithTasks(const store::Store& copy) {
+  std::vector<QueueName> names;
+  const auto check = [&](std::string_view, std::string_view value) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const core::Queue queue, DecodeQueue(value));
+    SLUICE_ASSIGN_OR_RETURN(
+        const core::QueueCounters counters,
+        ReadOrDefault(copy, store::CountersKey(queue.incarnation), DecodeCounters));
+    if (counters.task_count > 0) names.push_back(queue.name);
+    return {};
+  };
+  SLUICE_RETURN_IF_ERROR(ScanFamily(copy, store::Family::kQueue, check));
+  return names;
+}
+
 /// Removes every reference to tasks, to messages and to the log.
 Status EmptyResources(store::Store& copy) {
   store::Batch batch;
@@ -117,6 +131,7 @@ StatusOr<ResourceCopy> CopyResources(const store::Store& store, env::FileSystem*
   SLUICE_RETURN_IF_ERROR(copy.store->Apply(batch));
   if (files != nullptr) SLUICE_RETURN_IF_ERROR(ReplayOnCopy(*files, dir, *copy.store));
   SLUICE_ASSIGN_OR_RETURN(copy.backlogs, CountBacklogs(*copy.store));
+  SLUICE_ASSIGN_OR_RETURN(copy.queues_with_tasks, FindQueuesWithTasks(*copy.store));
   SLUICE_RETURN_IF_ERROR(EmptyResources(*copy.store));
   return copy;
 }

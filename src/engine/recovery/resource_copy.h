@@ -11,7 +11,9 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
+#include "base/names.h"
 #include "env/file_system.h"
 #include "sluice/status.h"
 #include "store/store.h"
@@ -23,6 +25,7 @@ struct ResourceCopy {
   std::unique_ptr<store::Store> store;
   /// The number of messages that each subscription has in the original, by the subscription's name.
   std::map<std::string, std::uint64_t> backlogs;
+  std::vector<QueueName> queues_with_tasks = {};  // in the original
 };
 
 /// With `files`, the copy includes the changes that are only in the log of the data directory

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "base/counted.h"
 #include "core/cold_read.h"
 #include "core/error_field.h"
 #include "core/tasks/flows/admission.h"
@@ -148,15 +147,16 @@ QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
 
 Status CheckOrderCanBegin(const MachineState& state, const QueueRuntime& queue,
                           const Queue& changed) {
-  const std::uint64_t count = queue.counters.task_count;
-  if (count == 0 || queue.options.is_ordered || !ActiveOptions(state, changed).is_ordered)
+  if (queue.counters.task_count == 0 || queue.options.is_ordered || queue.has_only_ordered_tasks ||
+      !ActiveOptions(state, changed).is_ordered) {
     return {};
+  }
   return WithField(
-      FailedPrecondition("queue {}: order cannot be turned on while the queue has {}, because a "
+      FailedPrecondition("queue {}: order cannot be turned on while the queue has tasks, because a "
                          "key that has tasks would stay unordered; try again when the queue is "
                          "empty, or move the tasks to a new ordered queue with `sluice tasks "
                          "export` and `sluice tasks import`",
-                         changed.name.ToString(), Counted(count, "task")),
+                         changed.name.ToString()),
       FieldOfQueueOption(kFlowControlHeader, "ordered"));
 }
 
@@ -167,6 +167,7 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   const bool is_redirected = changed.config.targets.http().uri != targets.http().uri ||
                              changed.config.targets.app_engine() != targets.app_engine();
   WarnOfOverrides(state, targets, changed);
+  queue.has_only_ordered_tasks |= queue.options.is_ordered;
   queue.queue = std::move(changed);
   queue.options = ActiveOptions(state, queue.queue);
   ReviewResults(state, queue);
@@ -235,6 +236,7 @@ Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, Tas
   record.is_ordered = is_ordered;
   task->flow_key = queue.flows.FlowKey(*flow);
   task->is_ordered = is_ordered;
+  queue.has_only_ordered_tasks &= is_ordered;
   return *flow;
 }
 

@@ -27,7 +27,8 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
 
 /// A flow takes its order from the queue only while it is empty, because the order decides how its
 /// schedule is stored.
-/// Errors: FAILED_PRECONDITION if `changed` turns order on while the queue has tasks.
+/// Errors: FAILED_PRECONDITION if `changed` turns order on while the queue may have unordered
+/// tasks.
 Status CheckOrderCanBegin(const MachineState& state, const QueueRuntime& queue,
                           const Queue& changed);
 

@@ -125,13 +125,15 @@ class History {
                            .max_backoff = kBackoff};
     const bool has_tasks =
         std::ranges::any_of(keys_, [](const auto& each) { return !each.second.tasks.empty(); });
-    const bool is_refused = has_tasks && settings_.is_ordered && !before.is_ordered;
+    const bool is_refused =
+        has_tasks && settings_.is_ordered && !before.is_ordered && !may_restore_order_;
     ASSERT_EQ(h_.UpdateQueue("q", testing::WithFlowControl(settings_.text, patch)).ok(),
               !is_refused);
     if (is_refused) {
       settings_ = before;
       return;
     }
+    may_restore_order_ |= before.is_ordered;
     for (auto& [name, key] : keys_) key.starts.clear();
     is_rescanning_ = true;
   }
@@ -148,6 +150,7 @@ class History {
     if (settings_.is_ordered) {
       ASSERT_TRUE(created->body->is_ordered);
     }
+    may_restore_order_ &= created->body->is_ordered;
     KnownKey& key = keys_[name];
     if (key.tasks.empty()) key.is_ordered = settings_.is_ordered;
     if (std::exchange(key.limits, own.limits) != own.limits) key.starts.clear();
@@ -214,6 +217,7 @@ class History {
 
   void Crash() {
     h_.Restart();
+    may_restore_order_ = false;
     EndBackoffs(true);
     forced_.clear();
     last_seen_ = 0;
@@ -337,8 +341,9 @@ class History {
   int open_ = 0;
   int fair_turns_ = 0;
   bool may_turn_off_ = false;
-  bool shares_host_ = false;    // then any key may have to wait for it
-  bool was_off_ = false;        // from then on, only the loss of tasks is checked
+  bool shares_host_ = false;  // then any key may have to wait for it
+  bool was_off_ = false;      // from then on, only the loss of tasks is checked
+  bool may_restore_order_ = false;
   bool is_rescanning_ = false;  // stored turns may be late until the loads are answered
 };
 
