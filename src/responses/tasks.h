@@ -523,9 +523,9 @@ struct SelectedTasks {
   std::optional<std::uint64_t> redriven;
   /// The number of exhausted or expired tasks that a replay of such tasks leaves out, because they
   /// are dead letters, which only a redrive sends.
-  std::optional<std::uint64_t> dead_letters;
+  std::optional<std::uint64_t> dead_letters_left_out;
   SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token, failed, kept_since,
-                         will_be_skipped, never_attempted, redriven, dead_letters);
+                         will_be_skipped, never_attempted, redriven, dead_letters_left_out);
 };
 
 /// `tasks:delete`, `tasks:expedite` and `tasks:replay`

@@ -381,7 +381,7 @@ class LargeBodies(OwnServer):
             {"role": "reader", "members": ["serviceAccount:team"], "resources": ["projects/p"]}]}})
         large = {"project": "p", "padding": [0] * 65536}
         self.expect(200, "team", "POST", "/admin/v1/overview", {"project": "p"})
-        self.expect(403, "team", "POST", "/admin/v1/overview", large)
+        self.expect(403, "team", "POST", "/admin/v1/overview", {"project": "p", "padding": "x" * (4 << 20)})
         self.expect(413, "root", "POST", "/admin/v1/overview", large)
 
 

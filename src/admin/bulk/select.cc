@@ -104,14 +104,15 @@ Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
 responses::SelectedTasks ReplayableIds(const TaskSelection& selection,
                                        const engine::HistoryPage& page,
                                        const UnreplayedFailures& failures) {
-  responses::SelectedTasks result{.failed = 0, .redriven = 0, .dead_letters = 0};
+  responses::SelectedTasks result{.failed = 0, .redriven = 0, .dead_letters_left_out = 0};
   for (const engine::HistoryRow& row : page.rows) {
     const core::TaskEnd end = row.entry.end;
     if (end != selection.outcome.value_or(core::TaskEnd::kDone)) {
       const bool has_failed = end == core::TaskEnd::kExhausted || end == core::TaskEnd::kExpired;
       if (has_failed && !row.entry.is_copy()) ++*result.failed;
     } else if (const auto failure = failures.find(row.number); failure != failures.end()) {
-      ++*(failure->second == WhyNotReplayed::kIsDeadLetter ? result.dead_letters : result.redriven);
+      ++*(failure->second == WhyNotReplayed::kIsDeadLetter ? result.dead_letters_left_out
+                                                           : result.redriven);
     } else if (row.entry.is_copy()) {
       ++result.earlier_replays;
     } else if (row.entry.body == nullptr) {

@@ -159,9 +159,10 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const RawResponse response, CallAdminRaw(request));
   Json json = ParseBoundedJson<Json>(response.body);
   if (response.http_status == 413 && !IsErrorOfServer(json)) return TooLargeForProxy(request);
-  // A proxy responds with one of these while the server behind it is down or busy.
+  // A proxy responds with these while the server behind it is down or busy.
+  const auto status = response.http_status;
   const bool is_outage =
-      response.http_status == 429 || (response.http_status >= 502 && response.http_status <= 504);
+      status == 408 || status == 429 || (status >= 500 && status != 501 && status != 505);
   if (!json.is_object()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string server, BaseUrl(request.server));
     if (response.http_status == 200)

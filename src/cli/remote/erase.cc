@@ -312,8 +312,10 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
     StatusOr<Response> response =
         PostAdmin<Response>(server_, method, request, /*has_timeout=*/false);
     // A proxy may refuse a large call, and so does a node that has not been upgraded yet.
+    // That node cannot find the resource in it, and so denies it to a role for one project.
     if (batch.size() > admin::kBatchIdsMax &&
-        (IsTooLargeForProxy(response.status()) || absl::IsInvalidArgument(response.status()))) {
+        (IsTooLargeForProxy(response.status()) || absl::IsInvalidArgument(response.status()) ||
+         absl::IsPermissionDenied(response.status()))) {
       count_max = std::max(admin::kBatchIdsMax, batch.size() / 2);
       continue;
     }

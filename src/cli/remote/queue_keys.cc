@@ -40,7 +40,9 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
                   fmt::format(kKeyRow, "TASKS", "IN FLIGHT", "RATE/S", "WAITS FOR", "UNTIL", "KEY"),
                   key.empty() ? &PrintKeyRow : &PrintKeyWithReason);
   std::uint64_t left = limit;
-  SLUICE_RETURN_IF_ERROR(ListAdmin(server, kListKeys, {.queue = queue, .key = key}, &left,
+  requests::ListKeys request{.queue = queue};
+  if (!key.empty()) request.key = key;
+  SLUICE_RETURN_IF_ERROR(ListAdmin(server, kListKeys, request, &left,
                                    [&listing](const responses::Key& row) { listing.Add(row); }));
   if (!key.empty() && left == limit)
     return NotFound("queue {} has no tasks with the key \"{}\"", queue, key);
@@ -48,7 +50,7 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
 }
 
 StatusOr<bool> HasKey(const std::string& server, const std::string& queue, const std::string& key) {
-  if (key.empty()) return false;  // both requests would select all keys
+  if (key.empty()) return false;
   const auto page = PostAdmin<responses::KeyPage>(
       server, kListKeys.method, requests::ListKeys{.queue = queue, .key = key, .idle = true});
   if (IsOutage(page.status())) return page.status();

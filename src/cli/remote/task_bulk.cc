@@ -161,7 +161,7 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
     failed += page.failed.value_or(0);
     never_attempted += page.never_attempted.value_or(0);
     redriven += page.redriven.value_or(0);
-    batches.dead_letters += page.dead_letters.value_or(0);
+    batches.dead_letters += page.dead_letters_left_out.value_or(0);
     batches.skipped += page.will_be_skipped.value_or(0);
     kept_since = page.kept_since;
     has_more = page.next_page_token.has_value();
@@ -181,8 +181,11 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
                Counted(redriven, "failure"));
   }
   if (batches.dead_letters > 0) {
-    PrintError("leaving out {}, which only a redrive sends; use `sluice tasks bulk redrive`",
-               Counted(batches.dead_letters, "dead letter"));
+    PrintError("leaving out {}, which only a redrive sends; use `sluice tasks bulk redrive`{}",
+               Counted(batches.dead_letters, "dead letter"),
+               replay_id_ == "1" ? ""
+                                 : ", but not for the copies that earlier replays have made, "
+                                   "because this replay sends their tasks");
   }
   if (kept_since)
     PrintError("leaving out what ended before {}, where the history begins", *kept_since);

@@ -54,7 +54,7 @@ const ACTIONS = {
   },
 };
 
-const COUNTS = /** @type {const} */ (['will_be_skipped', 'without_request', 'earlier_replays', 'failed', 'never_attempted', 'redriven', 'dead_letters']);
+const COUNTS = /** @type {const} */ (['will_be_skipped', 'without_request', 'earlier_replays', 'failed', 'never_attempted', 'redriven', 'dead_letters_left_out']);
 
 export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Failed', EXPIRED: 'Expired', DELETED: 'Deleted'};
 
@@ -94,7 +94,7 @@ function notesOf(kind, sums, keptSince) {
     leftOut(sums.earlier_replays, 'that a replay created'),
     leftOut(sums.failed, 'that failed or expired. To send those again, redrive their dead letters'),
     leftOut(sums.redriven, 'already redriven, or created again under the same name'),
-    leftOut(sums.dead_letters, 'still among the dead letters, which only a redrive sends'),
+    leftOut(sums.dead_letters_left_out, 'still among the dead letters, which only a redrive sends'),
     keptSince ? `The history only goes back to ${date(keptSince)}, so earlier tasks are left out.` : '',
     sums.never_attempted
       ? `This includes ${counted(sums.never_attempted, 'task')} scheduled for later. To send only the tasks that have failed, open the key and press Retry.`
@@ -109,7 +109,7 @@ async function select(kind, queue, values, report) {
   const request = {queue, action: kind, key: values.key, outcome: ended, replay_id: values.replay_id, ...(await rangeOf(queue, values))};
   /** @type {string[][]} */
   const batches = [];
-  const sums = {will_be_skipped: 0, without_request: 0, earlier_replays: 0, failed: 0, never_attempted: 0, redriven: 0, dead_letters: 0};
+  const sums = {will_be_skipped: 0, without_request: 0, earlier_replays: 0, failed: 0, never_attempted: 0, redriven: 0, dead_letters_left_out: 0};
   let [total, token, keptSince] = [0, '', ''];
   do {
     const page = await query('tasks:select', {...request, page_token: token});

@@ -55,8 +55,8 @@ ExportAdmin::ExportAdmin(std::string server, std::string queue, const std::strin
 }
 
 StatusOr<std::optional<std::uint64_t>> ExportAdmin::InspectKeys(const std::string& key) {
-  requests::ListKeys request{
-      .queue = queue_, .key = key, .idle = true, .page_size = kListKeys.page_size_max};
+  requests::ListKeys request{.queue = queue_, .idle = true, .page_size = kListKeys.page_size_max};
+  if (!key.empty()) request.key = key;
   for (Duration patience = kFirstCallPatience;; patience = kOutagePatience) {
     SLUICE_ASSIGN_OR_RETURN(const responses::KeyPage page, CallWithRetries(patience, [&] {
                               return PostAdmin<responses::KeyPage>(server_, kListKeys.method,
