@@ -224,7 +224,10 @@ struct MessagesRedriven {
   std::vector<std::string> not_found;
   std::uint64_t refused_count = 0;
   std::vector<RefusedMessage> refused;
-  SLUICE_RESPONSE_FIELDS(redriven, not_found, refused_count, refused);
+  /// How many of the selected messages may have been redriven from another subscription before a
+  /// restart, if any.
+  std::optional<std::uint64_t> maybe_redriven;
+  SLUICE_RESPONSE_FIELDS(redriven, not_found, refused_count, refused, maybe_redriven);
 };
 
 /// `messages:delete`

@@ -42,6 +42,9 @@ test('a dead letter that two subscriptions hold is counted, listed and redriven 
   assert.deepEqual([await sidebarCount(tab), await backlogOf(data, 'ledger'), await backlogOf(data, 'alerts')], ['1', 1, 2]);
   assert.equal(await (await tab.go('#/')).page.locator('.attention li').count(), 1);
   await (await tab.go(pageOf('dead-letters', data.subscription('alerts')))).says('This leaves out 2 dead letters');
+  await tab.click(tab.page.getByRole('link', {name: 'Show all', exact: true}));
+  await tab.row('Already redriven').waitFor();
+  await tab.row('Also in another subscription').waitFor();
 
   await tab.go(pageOf('message', data.subscription('alerts'), `&id=${letter}`));
   await tab.press('Redrive');
@@ -75,6 +78,18 @@ test('an edited dead letter is not listed again, and after a restart a redrive s
   await tab.row('May have been redriven').waitFor();
   await tab.press('Redrive 1');
   await tab.says('1 dead letter may already have been redriven');
+  const command = `'${options.server}' subscriptions dead-letters`;
+  const flags = `ledger --from alerts --project shop --server ${data.server.address}`;
+  await shell(`${command} list ${flags} | grep -q 'may have been redriven'`);
+  await shell(`${command} redrive --all ${flags} 2>&1 | grep -q '1 dead letter may have been redriven'`);
+});
+
+test('a dead letter counts in a subscription that no subscriber reads', async () => {
+  const {data, letter} = await startLedger();
+  const copyIn = async (/** @type {string} */ holder) => (await data.explain(`${data.subscription(holder)}/messages/${letter}`)).message.copy;
+  assert.deepEqual([await copyIn('failed'), await copyIn('alerts')], [undefined, 'HELD_ELSEWHERE']);
+  await data.call('POST', `/v1/${data.subscription('failed')}:modifyPushConfig`, {pushConfig: {pushEndpoint: 'http://127.0.0.1:9/'}});
+  assert.deepEqual([await copyIn('failed'), await copyIn('alerts')], ['HELD_ELSEWHERE', undefined]);
 });
 
 test('a subscription leads to its own dead letters, if several subscriptions hold them', async () => {

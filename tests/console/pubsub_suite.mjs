@@ -184,7 +184,7 @@ test('a blocked key is found, its message retried and set aside, and the dead le
   await tab.heading(`Message ${closed}`);
   await tab.press('Delete');
   await tab.submit('Delete message');
-  await tab.says('Done or dead letter');
+  await tab.says(/^(Unknown|Done or dead letter)$/); // the first, once its topic has let go of the message
   await look(tab, 'message-done');
   assert.deepEqual(await backlog(), ['ann-opened']);
 });

@@ -179,8 +179,10 @@ class BacklogChange : public std::enable_shared_from_this<BacklogChange> {
     if (action_ == BacklogAction::kDelete) {
       Send(OkResponse(responses::MessagesDeleted{result.changed, result.not_found, result.leased}));
     } else if (action_ == BacklogAction::kRedrive) {
-      Send(OkResponse(responses::MessagesRedriven{result.changed, result.not_found,
-                                                  result.refused_count, result.refused}));
+      const std::uint64_t doubtful = selection_.maybe_redriven();
+      Send(OkResponse(responses::MessagesRedriven{
+          result.changed, result.not_found, result.refused_count, result.refused,
+          doubtful > 0 ? std::optional(doubtful) : std::nullopt}));
     } else {
       Send(OkResponse(result));
     }

@@ -82,8 +82,9 @@ std::vector<core::BatchedMessage> MessageSelection::Choose(const core::MessagePa
   std::vector<core::BatchedMessage> chosen;
   for (const core::MessageExplanation& each : page.messages) {
     core::BatchedMessage message{each.sequence, *each.batch, each.id};
-    if (!(is_distinct_ && each.is_duplicate()) && Selects(message))
-      chosen.push_back(std::move(message));
+    if ((is_distinct_ && each.is_duplicate()) || !Selects(message)) continue;
+    if (each.copy == core::LetterCopy::kMaybeRedriven) ++maybe_redriven_;
+    chosen.push_back(std::move(message));
   }
   after_ = page.next_after;
   is_finished_ = after_ == 0 || after_ >= *end_;

@@ -7,6 +7,7 @@
 // Threading: only one thread at a time may use a selection.
 
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <optional>
 #include <set>
@@ -28,6 +29,8 @@ class MessageSelection {
   static StatusOr<MessageSelection> Parse(std::string_view body);
 
   [[nodiscard]] const SubscriptionName& subscription() const { return subscription_; }
+  /// How many of the chosen messages may have been redriven from another subscription.
+  [[nodiscard]] std::uint64_t maybe_redriven() const { return maybe_redriven_; }
   /// The request's fields `again` and `replaced`.
   [[nodiscard]] bool repeats() const { return repeats_; }
   [[nodiscard]] bool are_replaced() const { return are_replaced_; }
@@ -50,6 +53,7 @@ class MessageSelection {
   std::optional<Time> published_before_;
   core::MessageId through_ = std::numeric_limits<core::MessageId>::max();
   bool is_distinct_ = false;
+  std::uint64_t maybe_redriven_ = 0;
   bool repeats_ = false;
   bool are_replaced_ = false;
 

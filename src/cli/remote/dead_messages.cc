@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/counted.h"
 #include "base/dead_letter_attributes.h"
 #include "base/message_names.h"
 #include "base/text.h"
@@ -32,6 +33,11 @@ using Json = nlohmann::json;
 constexpr std::string_view kDeadMessageRow = "{:<19} {:<28} {:>8} {:<20} {}";
 constexpr std::string_view kSourceRow = "{:>8}  {:<28} {}";
 
+std::string_view RedriveMark(const responses::Message& message) {
+  if (message.copy == "REDRIVEN") return " (already redriven)";
+  return message.copy == "MAYBE_REDRIVEN" ? " (may have been redriven)" : "";
+}
+
 void PrintDeadMessageRow(const responses::Message& message) {
   const std::string source = SourceOfDeadMessage(message);
   Attributes attributes = responses::OrEmpty(message.attributes);
@@ -42,7 +48,8 @@ void PrintDeadMessageRow(const responses::Message& message) {
   });
   PrintLine(kDeadMessageRow, message.message_id, message.publish_time.value_or(""), attempts,
             source.substr(source.rfind('/') + 1),
-            DataPreview(message.data.value_or("")) + AttributesText(attributes));
+            fmt::format("{}{}{}", DataPreview(message.data.value_or("")),
+                        AttributesText(attributes), RedriveMark(message)));
 }
 
 void PrintSourceRow(const responses::MessageGroup& group) {
@@ -50,7 +57,8 @@ void PrintSourceRow(const responses::MessageGroup& group) {
 }
 
 void PrintDeadMessage(const responses::Message& message) {
-  PrintLine("dead letter {} of {}", message.message_id, SourceOfDeadMessage(message));
+  PrintLine("dead letter {} of {}{}", message.message_id, SourceOfDeadMessage(message),
+            RedriveMark(message));
   PrintLine("  ended {}", message.publish_time.value_or(""));
   const Attributes& attributes = responses::OrEmpty(message.attributes);
   const auto print_attribute = [&attributes](std::string_view label, std::string_view name) {
@@ -147,6 +155,12 @@ class DeadMessageChange {
                                 store_.server, "messages:redrive", request, /*has_timeout=*/false));
     refused_.insert(refused_.end(), response.refused.begin(), response.refused.end());
     refused_count_ += response.refused_count;
+    if (response.maybe_redriven) {
+      PrintError(
+          "warning: {} may have been redriven before: another subscription of the topic is done "
+          "with its copy, and the server no longer remembers why",
+          Counted(*response.maybe_redriven, "dead letter"));
+    }
     return Count(response.redriven, response.not_found);
   }
 

@@ -161,8 +161,9 @@ const DISPENSABLE = {
   'dead-letters:list': 'allow_partial',
   'dead-letters:groups': 'allow_partial',
   'messages:peek': ['source', 'distinct'],
+  'messages:tail': 'subscription_filter',
   'messages:groups': 'distinct',
-  'messages:redrive': 'distinct',
+  'messages:redrive': ['distinct', 'again'],
   'messages:delete': ['distinct', 'replaced'],
 };
 
@@ -172,7 +173,7 @@ function callAdmin(send, method, body) {
   const attempt = (members) => send('POST', `/admin/v1/${method}`, bodyOf(method, members));
   return attempt(body).catch((error) => {
     const members = [DISPENSABLE[method]].flat().filter((member) => body[member]);
-    if (error.status !== 400 || !members.length) throw error;
+    if (error.status !== 400 || !members.length || !error.message.includes('unknown member')) throw error;
     return attempt({...body, ...Object.fromEntries(members.map((member) => [member, '']))});
   });
 }

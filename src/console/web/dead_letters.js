@@ -26,8 +26,8 @@ const GROUPS_MS = 10_000;
 
 /** @param {string} name */
 const kindOf = (name) => (name.split('/')[2] === 'subscriptions' ? 'subscription' : 'queue');
-/** @param {string} name */
-const sourceOf = (name) => (kindOf(name) === 'queue' ? taskLetters(name) : messageLetters(name));
+/** @param {string} name @param {boolean} [distinct] */
+const sourceOf = (name, distinct) => (kindOf(name) === 'queue' ? taskLetters(name) : messageLetters(name, undefined, distinct));
 
 /** @param {Json} holder with its groups @param {string} now */
 function holderCard(holder, now) {
@@ -130,7 +130,7 @@ export function deadLetters() {
   if (parameter('source')) return lettersOfSource(parameter('source'), parameter('find'));
   const name = parameter('name');
   if (!name) return allLetters();
-  const list = new LetterList(sourceOf(name));
+  const list = new LetterList(sourceOf(name, !parameter('copies')));
   const title = `Dead letters of ${idOf(name)}`;
   return {
     title,

@@ -17,14 +17,14 @@ import {action, ago, button, card, empty, refused, table, tooltipOf} from './wid
  * @typedef {import('./dom.js').Child} Child
  * `which` has the members of a request that select dead letters. `names` or `cause` say the same to the user.
  * `notes` are what the user must know before a redrive. A dead letter is doubtful if it may already have been redriven.
- * @typedef {{which: Json, count: number, names?: string[], cause?: string, isPartial?: boolean, notes?: string[]}} Selection
- * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[], isDoubtful?: boolean}} Letter  `detail` is shown below the name
+ * @typedef {{which: Json, count: number, names?: string[], cause?: string, isPartial?: boolean, notes?: string[], repeats?: boolean}} Selection
+ * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[], isDoubtful?: boolean, isRedriven?: boolean}} Letter  `detail` is shown below the name
  * What an action has changed. `why` gives a reason for the `refused` ones, and `only` is the name of a single dead letter.
  * @typedef {{count: number, refused?: number, why?: string, only?: string}} Done
  * A queue or subscription with dead letters. `groups` returns `{count, is_complete, through, groups: [{key, text, count, time, doubtful}]}`.
  * `select` returns the `which` of one group or of all, or null if the API cannot express it. It covers only what was counted.
  * @typedef {{name: string, noun: string, hint: string, consequence: string, deletion?: string, columns: import('./widgets.js').Column[],
- *   state: () => Promise<{total: number, now: string, note?: string}>, groups: (filter: string) => Promise<Json>,
+ *   state: () => Promise<{total: number, now: string, note?: Child}>, groups: (filter: string) => Promise<Json>,
  *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
  *   select: (found: Json, cause?: string) => Json | null,
  *   redrive: (which: Json) => Promise<Done>, remove: (which: Json) => Promise<Done>,
@@ -46,6 +46,8 @@ export const partialNote = (found) =>
 
 /** @param {Selection} selection */
 const notesOf = (selection) => (selection.isPartial ? ['Only the oldest dead letters were counted. Newer ones stay, even if they have the same cause.'] : []);
+
+export const REPEAT_NOTE = 'This dead letter has already been redriven, so its subscription would get it a second time.';
 
 /** @param {number} [doubtful] the number of such dead letters */
 export const doubtNotes = (doubtful) =>
@@ -77,11 +79,11 @@ export function redriveLetters(source, selection, then) {
   return ask({
     title: `Redrive ${what} of ${idOf(source.name)}?`,
     text: source.consequence,
-    notes: [...rows(selection.notes), ...notesOf(selection)],
+    notes: [...(selection.repeats ? [REPEAT_NOTE] : []), ...rows(selection.notes), ...notesOf(selection)],
     quote: quoteOf(selection),
     action: `Redrive ${what}`,
     async submit() {
-      const done = await source.redrive(selection.which).finally(then);
+      const done = await source.redrive(selection.repeats ? {...selection.which, again: true} : selection.which).finally(then);
       return resultOf(`Redrove ${counted(done.count, source.noun)}.`, selection, done);
     },
   });
@@ -255,7 +257,7 @@ export class LetterList {
   row(letter) {
     const {source} = this;
     const {id, name} = letter;
-    const selection = {which: {ids: [id]}, count: 1, names: [name], notes: doubtNotes(letter.isDoubtful ? 1 : 0)};
+    const selection = {which: {ids: [id]}, count: 1, names: [name], notes: doubtNotes(letter.isDoubtful ? 1 : 0), repeats: letter.isRedriven};
     const unselect = () => this.selected.delete(id);
     return {
       key: id,

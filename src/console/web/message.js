@@ -7,10 +7,10 @@ import {Pager} from './controls.js';
 import {goAfterDialog} from './dialogs.js';
 import {h} from './dom.js';
 import {lettersButton} from './letter_holders.js';
-import {deleteLetters, redriveLetters} from './letter_list.js';
+import {deleteLetters, doubtNotes, redriveLetters} from './letter_list.js';
 import {address, parameter} from './live.js';
 import {messageActions} from './message_actions.js';
-import {causeOf, deliveriesOf, messageLetters, originalIdOf, repeatNotes, sourceOf} from './message_letters.js';
+import {causeOf, deliveriesOf, messageLetters, originalIdOf, sourceOf} from './message_letters.js';
 import {explained} from './messages.js';
 import {payload} from './payload.js';
 import {pushRequest} from './push_request.js';
@@ -145,11 +145,10 @@ function inSubscription(name, id) {
   let fate;
   const letterActions = () => {
     const source = messageLetters(name, () => goAfterDialog('dead-letters', {name}));
-    const selection = {which: {ids: [id]}, count: 1, names: [title], notes: repeatNotes(subscription.message)};
-    // The question says that it has been redriven.
-    const again = subscription.message.copy === 'REDRIVEN' ? {...selection, which: {ids: [id], again: true}} : selection;
+    const {copy} = subscription.message;
+    const selection = {which: {ids: [id]}, count: 1, names: [title], notes: doubtNotes(Number(copy === 'MAYBE_REDRIVEN')), repeats: copy === 'REDRIVEN'};
     return [
-      action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, again), {icon: 'redrive', style: 'primary'}),
+      action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
       action([source.editNeeds, source.name], 'Edit and republish', () => source.edit(id), {icon: 'edit'}),
       action(['sluice.deadLetters.delete', source.name], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];

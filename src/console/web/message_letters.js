@@ -5,7 +5,7 @@ import {command, explainSubscription, get, optional, pubsubPath, query, rows} fr
 import {ask, prepare} from './dialogs.js';
 import {h} from './dom.js';
 import {letterCount} from './letter_holders.js';
-import {doubtNotes} from './letter_list.js';
+import {doubtNotes, REPEAT_NOTE} from './letter_list.js';
 import {address} from './live.js';
 import {preview} from './payload.js';
 import {publishMessage} from './pubsub_actions.js';
@@ -15,6 +15,8 @@ import {ago, link} from './widgets.js';
 const PAGE_SIZE = 50;
 /** The start of the attributes that the server adds to a dead letter. */
 const SOURCE = 'CloudPubSubDeadLetterSource';
+/** @type {Record<string, string>} */
+const COPY_TEXTS = {HELD_ELSEWHERE: 'Also in another subscription', REDRIVEN: 'Already redriven', MAYBE_REDRIVEN: 'May have been redriven'};
 
 /** The subscription in which a message failed; empty if it is not a dead letter. @param {Admin.Message} message */
 export function sourceOf({attributes = {}}) {
@@ -32,8 +34,8 @@ export const originalIdOf = (message) => message.attributes?.[`${SOURCE}MessageI
 export const causeOf = ({attributes = {}}) => attributes[`${SOURCE}DeliveryErrorMessage`] ?? attributes['dead-letter-reason'];
 
 /** What the user must know before sending a dead letter again, if anything. @param {Admin.Message} message */
-export const repeatNotes = ({copy}) =>
-  copy === 'REDRIVEN' ? ['This dead letter has already been redriven, so its subscription would get it a second time.'] : doubtNotes(Number(copy === 'MAYBE_REDRIVEN'));
+const repeatNotes = ({copy}) =>
+  copy === 'REDRIVEN' ? [REPEAT_NOTE] : doubtNotes(Number(copy === 'MAYBE_REDRIVEN'));
 
 /** The attributes that the publisher gave. @param {Admin.Message} message */
 export const ownAttributes = (message) =>
@@ -74,21 +76,27 @@ async function edit(subscription, id, then) {
       'Unlike a redrive, it reaches every subscription of that topic.',
     notes: repeatNotes(message),
     async submit({data}) {
-      if (!published) await readLetter(subscription, id); // someone may have deleted it while the form was open
+      // Someone may have deleted or redriven it while the form was open.
+      if (!published && (await readLetter(subscription, id)).copy === 'REDRIVEN' && message.copy !== 'REDRIVEN') {
+        throw new Problem('Someone has redriven this dead letter since you opened the form.');
+      }
       published ??= await publishMessage(topic, {
         data: toBase64(data),
         orderingKey: message.ordering_key,
         attributes: ownAttributes(message),
       });
-      await command('messages:delete', {subscription, ids: [id], replaced: true});
+      await command('messages:delete', {subscription, ids: [id], replaced: true}).catch((error) => {
+        throw new Problem(`The new message is published, but the dead letter is still there: ${error.message} Press Republish again, which now only deletes it.`);
+      });
       then?.();
       return `Republished message ${id} as message ${published} of ${idOf(topic)}.`;
     },
   });
 }
 
-/** @param {string} subscription @param {() => void} [then] called after a change @returns {import('./letter_list.js').Source} */
-export const messageLetters = (subscription, then) => ({
+/** @param {string} subscription @param {() => void} [then] called after a change
+ * @param {boolean} [distinct] whether to leave out the duplicates @returns {import('./letter_list.js').Source} */
+export const messageLetters = (subscription, then, distinct = true) => ({
   name: subscription,
   noun: 'message',
   hint: 'Find by id, data, attribute or key',
@@ -104,11 +112,13 @@ export const messageLetters = (subscription, then) => ({
   async state() {
     const holder = await explainSubscription(subscription);
     const duplicates = holder.duplicate_dead_letters;
-    const note = duplicates ? `This leaves out ${counted(duplicates, 'dead letter')} already redriven, or listed under another subscription of ${idOf(holder.topic)}.` : '';
-    return {total: letterCount(holder), now: holder.now, note};
+    if (!duplicates || !distinct) return {total: holder.backlog, now: holder.now};
+    const text = `This leaves out ${counted(duplicates, 'dead letter')} already redriven, or listed under another subscription of ${idOf(holder.topic)}. `;
+    const all = h('a', {href: address('dead-letters', {name: subscription, copies: 'all'})}, 'Show all');
+    return {total: letterCount(holder), now: holder.now, note: h('span', {}, text, all)};
   },
   async groups(filter) {
-    const found = await query('messages:groups', {subscription, filter, distinct: true});
+    const found = await query('messages:groups', {subscription, filter, distinct});
     return {
       ...found,
       groups: rows(found.groups).map((group) => ({
@@ -125,7 +135,7 @@ export const messageLetters = (subscription, then) => ({
       subscription,
       filter,
       source,
-      distinct: true,
+      distinct,
       page_size: PAGE_SIZE,
       after: token,
     });
@@ -137,7 +147,8 @@ export const messageLetters = (subscription, then) => ({
         id: message.message_id,
         name: `Message ${message.message_id}`,
         isDoubtful: message.copy === 'MAYBE_REDRIVEN',
-        detail: message.copy === 'MAYBE_REDRIVEN' && h('small', {}, 'May have been redriven'),
+        isRedriven: message.copy === 'REDRIVEN',
+        detail: message.copy && h('small', {}, COPY_TEXTS[message.copy]),
         href: address('message', {name: subscription, id: message.message_id}),
         cells: [
           preview(message.data),
@@ -150,7 +161,7 @@ export const messageLetters = (subscription, then) => ({
   },
   select({filter, through}, source) {
     if (source === '' || !through) return null;
-    return {source, filter, all: !source && !filter, through, distinct: true};
+    return {source, filter, all: !source && !filter, through, distinct};
   },
   async redrive(which) {
     const done = await command('messages:redrive', {subscription, ...which});

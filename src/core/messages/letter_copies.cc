@@ -19,9 +19,15 @@ auto ComparedHolders(const TopicState& topic) {
   return topic.readers | std::views::values | std::views::take(kComparedHoldersMax);
 }
 
+/// A redrive from such a subscription would take the dead letter away from its subscriber.
+bool HasSubscriber(const SubscriptionState& sub) {
+  return sub.resource.config.push || !sub.receivers.empty() || sub.stats().acknowledged > 0;
+}
+
 bool ComesBefore(const SubscriptionState& a, const SubscriptionState& b) {
   if (a.resource.name.project != b.resource.name.project) return false;
   if (a.resource.config.filter != b.resource.config.filter) return a.filter.matches_everything();
+  if (HasSubscriber(a) != HasSubscriber(b)) return HasSubscriber(b);
   return a.resource.incarnation < b.resource.incarnation;
 }
 
@@ -39,7 +45,8 @@ LetterCopy LetterCopyOf(const SubscriptionState& holder, MessageSequence sequenc
   bool has_left_another = false;
   for (const SubscriptionState* other : ComparedHolders(topic)) {
     if (other->machine->done().Contains(sequence)) {
-      has_left_another |= sequence > other->earlier_messages && other->IsWanted(message);
+      has_left_another |=
+          sequence > other->earlier_messages && !HasSubscriber(*other) && other->IsWanted(message);
     } else if (ComesBefore(*other, holder)) {
       return LetterCopy::kHeldElsewhere;
     }

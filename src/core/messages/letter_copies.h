@@ -6,9 +6,10 @@
 // changes what a subscription delivers.
 //
 // A copy is a duplicate if the dead letter has been redriven, or if a subscription that comes first
-// also holds it. Subscriptions without a filter come first, and otherwise the older one does. A
-// subscription only comes before those of its own project, and if it has a filter, before those
-// with the same filter. Where a limit is reached, a copy counts twice rather than not at all.
+// also holds it. Subscriptions without a filter come first, then those that no subscriber reads,
+// and then the older ones. A subscription only comes before those of its own project, and if it has
+// a filter, before those with the same filter. Where a limit is reached, a copy counts twice rather
+// than not at all.
 //
 // Redrives are remembered only in memory.
 
