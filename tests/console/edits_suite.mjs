@@ -164,6 +164,8 @@ test('a name with a colon survives an edit, and a form says what it keeps withou
   const {hash, read} = await addJob(data, 'report', {pubsubTarget: {topicName: data.topic('orders'), data: bytes, attributes}});
   await edit(await tab.go(hash), 'Edit', 'Attributes', 'region: eu', 'region: us');
   assert.deepEqual((await read()).pubsubTarget, {topicName: data.topic('orders'), data: bytes, attributes: {...attributes, region: 'us'}});
+  await edit(tab, 'Edit', 'Attributes', 'app:kind: order', 'app:kind:refund\nsubject:Re: invoice');
+  assert.deepEqual((await read()).pubsubTarget.attributes, {...attributes, 'region': 'us', 'app:kind': 'refund', 'subject': 'Re: invoice'});
   await tab.press('Edit');
   await tab.says('Kept, but not shown because it is binary');
   await tab.says('Kept, but not shown because of spaces or control characters: "note"');

@@ -64,12 +64,12 @@ test('the form keeps what it cannot show, and says so', async () => {
   await edit('t0', 'Headers', (text) => text.replace('X-Order: 1', 'X-Order: 2'));
   assert.deepEqual(await stored('t0'), expected(binary, {'X-Order': '2'}));
 
-  await edit('t1', 'Body', (text) => `new\n${text}!`, 'mixes different line ends');
+  await tab.press('Edit t1');
   await tab.says('They are kept');
   await look(tab, 'edit-task');
   await tab.press('Cancel');
-  await edit('t1');
-  assert.deepEqual(await stored('t1'), expected(mixed));
+  await edit('t1', 'Body', (text) => `new\n${text}!`);
+  assert.deepEqual(await stored('t1'), expected(`new\r\n${mixed}!`));
 });
 
 test('an edit is one call that changes something, and its refusal leaves the dead letter', async () => {

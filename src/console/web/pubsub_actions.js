@@ -181,7 +181,7 @@ export const publish = (topic) =>
     action: 'Publish',
     fields: [
       {name: 'data', label: 'Data', rows: 6},
-      {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.', check: parsePairs},
+      {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.', check: (text) => parsePairs(text)},
       {name: 'key', apiName: 'orderingKey', label: 'Ordering key', placeholder: 'None'},
     ],
     async submit(values) {

@@ -31,7 +31,7 @@ const unfitPairs = (pairs) => Object.entries(pairs ?? {}).filter((pair) => !fits
 export const PAIRS = {
   show: (pairs) => pairsText(Object.fromEntries(Object.entries(pairs).filter(fitsLine))),
   parse: parsePairs,
-  edit: (pairs, text) => ({...Object.fromEntries(unfitPairs(pairs)), ...parsePairs(text)}),
+  edit: (pairs, text) => ({...Object.fromEntries(unfitPairs(pairs)), ...parsePairs(text, Object.keys(pairs ?? {}))}),
   hidden(pairs) {
     const names = unfitPairs(pairs).map(([name]) => `"${name}"`);
     return names.length ? `Kept, but not shown because of spaces or control characters: ${names.join(', ')}.` : '';

@@ -7,7 +7,7 @@ import {ask, prepare} from './dialogs.js';
 import {address, warn} from './live.js';
 import {checkMove, moveFields} from './moved_target.js';
 import {requestFields} from './queue_actions.js';
-import {count, fieldProblem, fromBase64, idOf, parsePairs, Problem, titleOf, toBase64} from './text.js';
+import {count, fromBase64, idOf, parsePairs, Problem, titleOf, toBase64} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -24,28 +24,6 @@ async function readLetter(queue, id) {
   return letter;
 }
 
-/** Gives an edited text the line ends of its original, which a form has turned into LF. @param {string} edited @param {string} original */
-function withLineEndsOf(edited, original) {
-  const [before, after] = [original, edited].map((text) => text.split(/\r\n?|\n/));
-  const ends = original.match(/\r\n?|\n/g) ?? [];
-  const shorter = Math.min(before.length, after.length) - 1;
-  // Only the line ends between the first and the last change are in doubt.
-  let [head, tail] = [0, 0];
-  while (head < shorter && before[head] === after[head]) head += 1;
-  while (head + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail += 1;
-  let middle = ends.slice(head, ends.length - tail);
-  if (new Set(middle).size < 2) {
-    middle = Array(after.length - 1 - head - tail).fill(middle[0] ?? ends[head] ?? ends.at(-1) ?? '\n');
-  } else {
-    const replaced = new Set(before.filter((line, i) => line !== after[i]));
-    if (before.length !== after.length || after.some((line, i) => line !== before[i] && replaced.has(line))) {
-      throw fieldProblem('body', 'This body mixes different line ends, and the form cannot tell which of them your changes keep. If you add or remove lines, change only that one place, or run `sluice tasks dead-letters redrive` with --body-file.');
-    }
-  }
-  const all = [...ends.slice(0, head), ...middle, ...ends.slice(ends.length - tail)];
-  return after.map((line, i) => line + (all[i] ?? '')).join('');
-}
-
 /** The members of a redrive for what the user has changed, and for nothing else.
  * @param {import('./dialogs.js').Field[]} fields @param {import('./dialogs.js').Values} values */
 function changesOf(fields, values) {
@@ -59,7 +37,7 @@ function changesOf(fields, values) {
       changes.headers = Object.fromEntries([...after].filter(([header, text]) => before.get(header) !== text));
       changes.remove_headers = [...before.keys()].filter((header) => !after.has(header));
     } else {
-      changes[name] = name === 'body' ? toBase64(withLineEndsOf(value, initial)) : value;
+      changes[name] = name === 'body' ? toBase64(value) : value;
     }
   }
   return changes;

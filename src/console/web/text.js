@@ -119,12 +119,13 @@ export function durationText(seconds) {
   );
 }
 
-/** Lines of `name: value`. A name can contain a colon that no space follows. @param {string} text @returns {Record<string, string>} */
-export function parsePairs(text) {
+/** Lines of `name: value`. A name ends at the first colon, unless it is one of the `known` names.
+ * @param {string} text @param {string[]} [known] @returns {Record<string, string>} */
+export function parsePairs(text, known = []) {
   /** @type {Map<string, string>} */
   const pairs = new Map();
   for (const line of text.split('\n').filter((each) => each.trim())) {
-    const colon = line.search(/:\s/.test(line) ? /:\s/ : /:/);
+    const colon = Math.max(line.indexOf(':'), ...known.filter((name) => line.startsWith(`${name}:`)).map((name) => name.length));
     const name = line.slice(0, Math.max(colon, 0)).trim();
     if (!name) throw new Problem(`"${line}" needs a colon between the name and the value.`);
     if (pairs.has(name)) throw new Problem(`"${name}" appears twice. Remove one of the lines.`);
