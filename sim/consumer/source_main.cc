@@ -71,7 +71,7 @@ class SinkOperator {
     const bool repeats = plan_.source == SinkPlan::Source::kPubSub && plan_.counts_attempts;
     bool is_done = false;
     for (int i = 0; i < (repeats ? kRepeatsMax : 1) && !is_done; ++i) is_done = RunSink({});
-    if (!is_done && plan_.starts_over() && plan_.has_visible_flaw()) {
+    if (!is_done && plan_.starts_over() && plan_.policy == "fail" && plan_.has_visible_flaw()) {
       world_.Trace("operator: corrects the file");
       plan_.CorrectVisibleFlaws();
       input_.WriteFile();
