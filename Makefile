@@ -126,7 +126,7 @@ lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed 
 	@flink/run lint
 
 # The preset `coverage` selects the files. The random model tests are left out: without optimisation they take too long.
-coverage: programs := access_test journal_test journal_rules_test core_test sink_test runner_test engine_test engine_real_test server_test
+coverage: programs := access_test journal_test journal_rules_test core_test sink_test sink_runner_test engine_test engine_real_test server_test
 coverage: ## list the lines that the unit tests miss in the modules that protect data and access
 	@tools/bootstrap coverage
 	@$(call quietly,cmake --preset coverage)

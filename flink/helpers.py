@@ -37,7 +37,7 @@ def problems(program: bytes, platform: str) -> list[str]:
 
 def of_build(build: pathlib.Path) -> dict[str, pathlib.Path]:
     """The folder of the build's helper by its platform; empty if the jar cannot carry one."""
-    program = build / "lib/bridge" / PROGRAM
+    program = build / "src/sink_bridge" / PROGRAM
     platform = platform_of(program.read_bytes()) if program.is_file() else None
     return {platform: program.parent} if platform else {}
 

@@ -44,7 +44,7 @@ STORAGE = f"{ENGINE} src/log src/store"
 TRANSPORT = "src/net src/listener"
 API = f"{ENGINE} {TRANSPORT} proto src/api src/dispatch src/front src/server"
 ADMIN = "src/admin src/responses src/yaml src/config src/telemetry src/server src/cli"
-SINK = "src/yaml lib/gcp lib/sink lib/runner src/cli/common src/cli/sink"
+SINK = "src/yaml lib/gcp lib/sink src/sink_runner src/cli/common src/cli/sink"
 CONSUMER = "lib/gcp lib/consumer src/cli/common src/cli/programs src/cli/consume"
 WORK = "lib/gcp lib/workqueue src/cli/common src/cli/programs src/cli/work"
 SHARDS = "src/shards src/front/sharding src/server"
@@ -86,12 +86,12 @@ RULES = [
     Rule("repair_simulation.*", "src/journal", "sluice_repair_sim"),
     Rule("sink_simulation.*", "lib/sink", "sluice_sink_sim"),
     Rule("consumer_simulation.*", "lib/consumer", "sluice_consumer_sim"),
-    Rule("source_simulation.*", "lib/runner", "sluice_source_sim"),
-    Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/yaml src/config src/front lib/runner"),
+    Rule("source_simulation.*", "src/sink_runner", "sluice_source_sim"),
+    Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/yaml src/config src/front src/sink_runner"),
 
-    Rule("flink_.*|conformance_google_flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
+    Rule("flink_.*|conformance_google_flink", "src/sink_bridge lib/sink", "sluice sluice_sink_bridge"),
     Rule("cluster|shards_failover", CLUSTER),
-    Rule("sink_outbox.*", "lib/runner src/postgres src/cli/sink"),
+    Rule("sink_outbox.*", "src/sink_runner src/postgres src/cli/sink"),
     Rule("shards_.*", f"{SHARDS} src/admin src/responses src/cli/remote"),
     Rule("pages_browser", "src/console src/admin src/responses"),
     Rule("reverse_proxy", f"{TRANSPORT} docs/examples lib/gcp src/admin src/console"),
@@ -127,7 +127,7 @@ RULES = [
          f"{STORAGE} src/front src/server"),
     Rule("s3_signatures", "src/base src/dispatch src/server"),
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
-    Rule("transfer_commands", f"{ADMIN} {API} lib/gcp lib/runner"),
+    Rule("transfer_commands", f"{ADMIN} {API} lib/gcp src/sink_runner"),
     Rule("audit|dead_letter_safety|declared_jobs|failing_batch|flow_control|help|history|http_in_practice|jobs|keys|letter_edit|openapi|project_hints|queue_options|sending_again|signatures", f"{ADMIN} {API}"),
     Rule("api_keys|results", f"{ADMIN} {API} {ENGINE} src/access src/dispatch"),
     Rule("erasure", f"{ADMIN} {STORAGE}"),

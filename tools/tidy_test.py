@@ -69,10 +69,10 @@ class TidyTest(unittest.TestCase):
     def test_libraries_are_layers_too(self):
         rule = "include-direction"
         self.assert_found({"lib/gcp/src/a.cc": '#include "sluice/sink/a.h"\n'}, rule, "lib/gcp may not include lib/sink")
-        self.assert_found({"lib/runner/a.cc": '#include "core/a.h"\n'}, rule, "lib/runner may not include core")
-        self.assert_found({"src/admin/a.cc": '#include "runner/a.h"\n'}, rule, "lies above")
+        self.assert_found({"src/sink_runner/a.cc": '#include "core/a.h"\n'}, rule, "sink_runner may not include core")
+        self.assert_found({"src/admin/a.cc": '#include "sink_runner/a.h"\n'}, rule, "lies above")
         self.assert_found({"lib/new/a.cc": ""}, rule, "no known module")
-        self.assert_clean({"lib/runner/a.cc": '#include "sluice/sink/a.h"\n', "src/cli/a.cc": '#include "runner/a.h"\n'},
+        self.assert_clean({"src/sink_runner/a.cc": '#include "sluice/sink/a.h"\n', "src/cli/a.cc": '#include "sink_runner/a.h"\n'},
                           rule)
 
     def test_public_headers_of_a_library_include_none_of_its_sources(self):

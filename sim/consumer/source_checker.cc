@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "runner/file_source.h"
 #include "sim/consumer/service.h"
+#include "sink_runner/sources/file_source.h"
 
 namespace sluice::sim::consumers {
 namespace {
@@ -176,7 +176,7 @@ void SinkChecker::CheckOutage(const RunEnd& end) {
 void SinkChecker::CheckPipe(const RunEnd& end) {
   const bool is_stopped = signalled_at_ != absl::InfiniteFuture();
   const bool may_cut_drain =
-      plan_.has_checkpoints && world_.now() - signalled_at_ >= runner::kDrainTimeMax;
+      plan_.has_checkpoints && world_.now() - signalled_at_ >= sink_runner::kDrainTimeMax;
   for (const std::size_t number : taken_) {
     const bool has_failed = IsBad(number) || run_.mistake != RunPlan::Mistake::kNone;
     if (has_failed && plan_.keeps_dead_letters() && !has_trouble_ && !fates_[number].is_done())

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "runner/subscription_client.h"
 #include "sim/consumer/connection.h"
+#include "sink_runner/sources/subscription_client.h"
 
 namespace sluice::sim::consumers {
 
@@ -25,7 +25,7 @@ struct SinkMachine {
   std::optional<Connection> connection;
 };
 
-class SourceClient final : public runner::SubscriptionClient {
+class SourceClient final : public sink_runner::SubscriptionClient {
  public:
   using OnDelivery = std::function<void(const gcp::Delivery&)>;
 

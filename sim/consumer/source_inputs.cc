@@ -16,13 +16,13 @@ namespace {
 
 constexpr Duration kFlushDelayMax = absl::Milliseconds(500);
 
-class ObservedSource final : public runner::RecordSource {
+class ObservedSource final : public sink_runner::RecordSource {
  public:
-  ObservedSource(std::unique_ptr<runner::RecordSource> source, const Host* machine,
+  ObservedSource(std::unique_ptr<sink_runner::RecordSource> source, const Host* machine,
                  SinkChecker* checker)
       : source_(std::move(source)), machine_(*machine), checker_(*checker) {}
 
-  StatusOr<Outcome> Next(Duration timeout, runner::Record* record) override {
+  StatusOr<Outcome> Next(Duration timeout, sink_runner::Record* record) override {
     World& world = machine_.world();
     SLUICE_CHECK(world.now() < World::kStart + absl::Hours(2), "every run ends");
     if (world.random.OneIn(8)) world.RunFor(world.random.UpTo(absl::Milliseconds(1)));
@@ -33,23 +33,27 @@ class ObservedSource final : public runner::RecordSource {
     return outcome;
   }
 
-  Status Seek(const runner::SourcePosition& position) override { return source_->Seek(position); }
-  [[nodiscard]] runner::SourcePosition position() override { return source_->position(); }
-  void Return(const runner::SourcePosition& begin) override { source_->Return(begin); }
-  void Settle(const runner::SourcePosition& position) override { source_->Settle(position); }
+  Status Seek(const sink_runner::SourcePosition& position) override {
+    return source_->Seek(position);
+  }
+  [[nodiscard]] sink_runner::SourcePosition position() override { return source_->position(); }
+  void Return(const sink_runner::SourcePosition& begin) override { source_->Return(begin); }
+  void Settle(const sink_runner::SourcePosition& position) override { source_->Settle(position); }
   [[nodiscard]] Unsettled unsettled() const override { return source_->unsettled(); }
   [[nodiscard]] bool is_full() const override { return source_->is_full(); }
   [[nodiscard]] bool is_rationed() const override { return source_->is_rationed(); }
   void RequestAnother() override { source_->RequestAnother(); }
   void EndRationing() override { source_->EndRationing(); }
   bool Drain() override { return source_->Drain(); }
-  [[nodiscard]] runner::ReturnCost return_cost() const override { return source_->return_cost(); }
+  [[nodiscard]] sink_runner::ReturnCost return_cost() const override {
+    return source_->return_cost();
+  }
   std::optional<std::string> FirstUnread() override { return source_->FirstUnread(); }
   void Stop() override { source_->Stop(); }
   Status Close() override { return source_->Close(); }
 
  private:
-  const std::unique_ptr<runner::RecordSource> source_;
+  const std::unique_ptr<sink_runner::RecordSource> source_;
   const Host& machine_;
   SinkChecker& checker_;
 };
@@ -123,8 +127,8 @@ void SimulatedInput::Describe(RunEnd* end) const {
   }
 }
 
-std::unique_ptr<runner::RecordSource> Observe(std::unique_ptr<runner::RecordSource> source,
-                                              const Host* machine, SinkChecker* checker) {
+std::unique_ptr<sink_runner::RecordSource> Observe(
+    std::unique_ptr<sink_runner::RecordSource> source, const Host* machine, SinkChecker* checker) {
   return std::make_unique<ObservedSource>(std::move(source), machine, checker);
 }
 

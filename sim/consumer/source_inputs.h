@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "runner/record_source.h"
 #include "sim/consumer/host.h"
 #include "sim/consumer/source_checker.h"
+#include "sink_runner/sources/record_source.h"
 
 namespace sluice::sim::consumers {
 
@@ -50,7 +50,7 @@ class SimulatedInput {
 
 /// Tells the checker what the sink takes from `source`, and lets simulated time pass while the sink
 /// reads.
-[[nodiscard]] std::unique_ptr<runner::RecordSource> Observe(
-    std::unique_ptr<runner::RecordSource> source, const Host* machine, SinkChecker* checker);
+[[nodiscard]] std::unique_ptr<sink_runner::RecordSource> Observe(
+    std::unique_ptr<sink_runner::RecordSource> source, const Host* machine, SinkChecker* checker);
 
 }  // namespace sluice::sim::consumers

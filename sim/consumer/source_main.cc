@@ -15,16 +15,16 @@
 #include <vector>
 
 #include "env/sim/file_system.h"
-#include "runner/file_source.h"
-#include "runner/host.h"
-#include "runner/input_check.h"
-#include "runner/subscription_source.h"
-#include "runner/task_sink.h"
 #include "sim/consumer/source_checker.h"
 #include "sim/consumer/source_client.h"
 #include "sim/consumer/source_inputs.h"
 #include "sim/consumer/source_tasks.h"
 #include "sim/seed_runner.h"
+#include "sink_runner/run/host.h"
+#include "sink_runner/run/input_check.h"
+#include "sink_runner/run/task_sink.h"
+#include "sink_runner/sources/file_source.h"
+#include "sink_runner/sources/subscription_source.h"
 
 namespace sluice::sim::consumers {
 namespace {
@@ -113,48 +113,49 @@ class SinkOperator {
   }
 
   RunEnd RunProcess(const RunPlan& run, SinkMachine& machine) {
-    const runner::RunnerOptions options = OptionsOf(plan_, run, input_.path());
-    const runner::SinkEnvironment environment = tasks_.Connect(&machine.host, run, files_);
+    const sink_runner::RunnerOptions options = OptionsOf(plan_, run, input_.path());
+    const sink_runner::SinkEnvironment environment = tasks_.Connect(&machine.host, run, files_);
     const auto warn = [this, &machine](std::string_view line) {
       if (is_verbose_) fmt::print("{}\n", line);
       if (!machine.host.is_dead()) checker_.OnLog(line);
     };
     const auto source =
         Observe(MakeSource(options, environment, machine), &machine.host, &checker_);
-    auto checkpoints = runner::CheckpointStore::Open(*files_, kCheckpointPath);
+    auto checkpoints = sink_runner::CheckpointStore::Open(*files_, kCheckpointPath);
     if (!checkpoints.ok()) return {checkpoints.status()};
     sink::MetricRegistry metrics;
-    const auto sink = runner::MakeTaskSink(options, environment, &metrics, warn);
+    const auto sink = sink_runner::MakeTaskSink(options, environment, &metrics, warn);
     if (!sink.ok()) return {sink.status()};
-    if (runner::ChecksInputFirst(options) && world_.sabotage != Sabotage::kSkipInputCheck) {
-      const Status checked = runner::CheckInputOfRun(options, warn, [](const auto&...) {});
+    if (sink_runner::ChecksInputFirst(options) && world_.sabotage != Sabotage::kSkipInputCheck) {
+      const Status checked = sink_runner::CheckInputOfRun(options, warn, [](const auto&...) {});
       if (!checked.ok()) return {checked};
     }
-    runner::Host host({.source = source.get(),
-                       .sink = sink->get(),
-                       .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
-                       .job = "job",
-                       .interval = std::chrono::milliseconds(world_.random.Pick(20, 1000, 10'000)),
-                       .now = [this] { return world_.Monotonic(); },
-                       .on_poll =
-                           [&] {
-                             (*sink)->state().Verify();
-                             if (is_stopped_) host.Stop();
-                           },
-                       .warn = warn,
-                       .commit_launch = std::launch::deferred});
+    sink_runner::Host host(
+        {.source = source.get(),
+         .sink = sink->get(),
+         .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
+         .job = "job",
+         .interval = std::chrono::milliseconds(world_.random.Pick(20, 1000, 10'000)),
+         .now = [this] { return world_.Monotonic(); },
+         .on_poll =
+             [&] {
+               (*sink)->state().Verify();
+               if (is_stopped_) host.Stop();
+             },
+         .warn = warn,
+         .commit_launch = std::launch::deferred});
     const Status status = host.Run();
     return {.status = status, .dies_of_signal = host.stats().has_abandoned_records};
   }
 
-  std::unique_ptr<runner::RecordSource> MakeSource(const runner::RunnerOptions& options,
-                                                   const runner::SinkEnvironment& environment,
-                                                   SinkMachine& machine) {
+  std::unique_ptr<sink_runner::RecordSource> MakeSource(
+      const sink_runner::RunnerOptions& options, const sink_runner::SinkEnvironment& environment,
+      SinkMachine& machine) {
     if (plan_.source != SinkPlan::Source::kPubSub)
-      return runner::FileSource::Make(options.from, options.input, nullptr, environment.clock)
+      return sink_runner::FileSource::Make(options.from, options.input, nullptr, environment.clock)
           .value();
-    return std::make_unique<runner::SubscriptionSource>(
-        runner::SubscriptionSourceOptions{
+    return std::make_unique<sink_runner::SubscriptionSource>(
+        sink_runner::SubscriptionSourceOptions{
             .subscriber = {.subscription = kSubscription,
                            .lease = scenario_.settings.lease,
                            .held_max = absl::InfiniteDuration(),

@@ -7,7 +7,7 @@
 #include <array>
 #include <string_view>
 
-#include "runner/option_parser.h"
+#include "sink_runner/options/option_parser.h"
 
 namespace sluice::sim::consumers {
 namespace {
@@ -107,9 +107,10 @@ RunPlan MakeRunPlan(const SinkPlan& plan, const Scenario& scenario, Random& rand
   return run;
 }
 
-runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run, const std::string& path) {
+sink_runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run,
+                                     const std::string& path) {
   const bool is_subscription = plan.source == SinkPlan::Source::kPubSub;
-  runner::GivenOptions given = {
+  sink_runner::GivenOptions given = {
       {"from", is_subscription ? fmt::format("pubsub:{}", kSubscription) : path},
       {"queue", "projects/sim/locations/sim/queues/work"},
       {"endpoint", "sim.invalid:1"},
@@ -130,7 +131,7 @@ runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run, const 
   add_if(plan.has_checkpoints, "checkpoint-dir", kCheckpointPath);
   add_if(plan.is_exactly_once, "sink.delivery-guarantee", "exactly-once");
   add_if(plan.is_exactly_once, "sink.staged.verify-queue-retention", "false");
-  return runner::ParseOptions(given).value();
+  return sink_runner::ParseOptions(given).value();
 }
 
 bool SinkPlan::has_visible_flaw() const { return std::ranges::any_of(records, HasVisibleFlaw); }

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "runner/options.h"
 #include "sim/consumer/scenario.h"
+#include "sink_runner/options/options.h"
 
 namespace sluice::sim::consumers {
 
@@ -72,7 +72,7 @@ struct RunPlan {
 [[nodiscard]] SinkPlan MakeSinkPlan(const Scenario& scenario, Random& random);
 [[nodiscard]] RunPlan MakeRunPlan(const SinkPlan& plan, const Scenario& scenario, Random& random);
 /// The options of the command. `path` is that of the file or pipe.
-[[nodiscard]] runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run,
-                                              const std::string& path);
+[[nodiscard]] sink_runner::RunnerOptions OptionsOf(const SinkPlan& plan, const RunPlan& run,
+                                                   const std::string& path);
 
 }  // namespace sluice::sim::consumers

@@ -157,12 +157,12 @@ class TaskService::Topic final : public sink::DeadLetterQueue {
   std::vector<std::size_t> offered_;
 };
 
-runner::SinkEnvironment TaskService::Connect(Host* machine, const RunPlan& run,
-                                             std::shared_ptr<env::FileSystem> files) {
+sink_runner::SinkEnvironment TaskService::Connect(Host* machine, const RunPlan& run,
+                                                  std::shared_ptr<env::FileSystem> files) {
   run_ = run;
   trouble_until_ = absl::InfinitePast();
   mailbox_ = nullptr;
-  runner::SinkEnvironment environment;
+  sink_runner::SinkEnvironment environment;
   environment.client.make_creator = [this, machine] {
     return StatusOr<std::unique_ptr<sink::TaskCreator>>(std::make_unique<Creator>(this, machine));
   };

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "runner/sink_environment.h"
 #include "sim/consumer/host.h"
 #include "sim/consumer/source_checker.h"
+#include "sink_runner/run/sink_environment.h"
 
 namespace sluice::sim::consumers {
 
@@ -26,8 +26,8 @@ class TaskService {
       : world_(*world), plan_(*plan), checker_(*checker) {}
 
   /// Begins a run on `machine`, without trouble so far.
-  [[nodiscard]] runner::SinkEnvironment Connect(Host* machine, const RunPlan& run,
-                                                std::shared_ptr<env::FileSystem> files);
+  [[nodiscard]] sink_runner::SinkEnvironment Connect(Host* machine, const RunPlan& run,
+                                                     std::shared_ptr<env::FileSystem> files);
   void BeginTrouble();
   void AddSecret() { has_secret_ = true; }
 

@@ -219,7 +219,7 @@ def documented():
     labels = {name: set(re.findall(r"\w+", text)) for name, text in rows}
     for name in [each for each in labels if each.endswith("_duration_seconds")]:
         labels |= {f"{name}_{part}": labels[name] | {"le"} for part in ("bucket", "sum", "count")}
-    of_sink = re.findall(r'"(sluice_sink_\w+)"', (ROOT / "lib/runner/run_metrics.cc").read_text())
+    of_sink = re.findall(r'"(sluice_sink_\w+)"', (ROOT / "src/sink_runner/run/run_metrics.cc").read_text())
     return labels | {name: {"queue"} for name in of_sink} | {"up": set()}
 
 

@@ -9,7 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "base/text.h"
 #include "base/text_encoding.h"
-#include "runner/text_input.h"
+#include "sink_runner/sources/text_input.h"
 
 namespace sluice::cli {
 namespace {
@@ -69,8 +69,8 @@ class LineSplitter {
 }  // namespace
 
 Status ReadInputLines(const LineHandler& handler) {
-  SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<runner::TextInput> input,
-                          runner::TextInput::Open("-"));
+  SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<sink_runner::TextInput> input,
+                          sink_runner::TextInput::Open("-"));
   LineSplitter lines(&handler);
   std::string text;
   bool has_begun = false;

@@ -22,19 +22,19 @@
 #include "cli/common/display.h"
 #include "cli/common/terminal.h"
 #include "listener/bound_sockets.h"
-#include "runner/dry_checks.h"
-#include "runner/input_check.h"
-#include "runner/make_source.h"
-#include "runner/record_mapper.h"
-#include "runner/template_checks.h"
-#include "runner/text_input.h"
+#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/template_checks.h"
+#include "sink_runner/run/dry_checks.h"
+#include "sink_runner/run/input_check.h"
+#include "sink_runner/sources/make_source.h"
+#include "sink_runner/sources/text_input.h"
 
 namespace sluice::cli {
 namespace {
 
 constexpr std::uint64_t kPreviewedRequestsMax = 5;
 
-Status CheckOnlyFiles(const runner::RunnerOptions& options) {
+Status CheckOnlyFiles(const sink_runner::RunnerOptions& options) {
   const auto refusal = [](std::string_view source, std::string_view reason) {
     return InvalidArgument(
         "--dry-run reads only regular files, not {}{}; put some records into a file and give it "
@@ -49,7 +49,7 @@ Status CheckOnlyFiles(const runner::RunnerOptions& options) {
     if (name == "-") return refusal("standard input", ", which reading would consume");
     std::error_code error;
     // The source itself reports a missing file.
-    if (std::filesystem::exists(name, error) && !runner::IsRegularFile(name))
+    if (std::filesystem::exists(name, error) && !sink_runner::IsRegularFile(name))
       return refusal(name, "");
   }
   return {};
@@ -61,7 +61,7 @@ Status CheckListenAddress(const std::string& address) {
   return status.ok() ? status : InvalidArgument("option listen: {}", Message(status));
 }
 
-bool UsesMessageFields(const runner::RecordMapper& mapper) {
+bool UsesMessageFields(const sink_runner::RecordMapper& mapper) {
   return std::ranges::any_of(mapper.fields(),
                              [](std::string_view field) { return field.starts_with("@message"); });
 }
@@ -87,8 +87,8 @@ class CredentialMask {
   std::string credentials_;
 };
 
-void PrintPreview(std::string_view place, const runner::MappingOptions& mapping,
-                  const runner::RecordTask& preview) {
+void PrintPreview(std::string_view place, const sink_runner::MappingOptions& mapping,
+                  const sink_runner::RecordTask& preview) {
   const auto& http = preview.task.http_request();
   const auto& app_engine = preview.task.app_engine_http_request();
   const auto& given = mapping.is_app_engine ? app_engine.headers() : http.headers();
@@ -125,22 +125,24 @@ void WarnOfDryRun(std::string_view line) {
 
 }  // namespace
 
-StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options) {
+StatusOr<ExitCode> DryRunSink(const sink_runner::RunnerOptions& options) {
   SLUICE_RETURN_IF_ERROR(CheckOnlyFiles(options));
-  SLUICE_ASSIGN_OR_RETURN(const auto warnings, runner::CheckTemplates(options));
+  SLUICE_ASSIGN_OR_RETURN(const auto warnings, sink_runner::CheckTemplates(options));
   for (const std::string& warning : warnings) WarnOfDryRun(warning);
-  SLUICE_ASSIGN_OR_RETURN(const auto rehearsal, runner::TaskRehearsal::Make(options, WarnOfDryRun));
-  SLUICE_RETURN_IF_ERROR(runner::CheckFilesOfRun(options));
+  SLUICE_ASSIGN_OR_RETURN(const auto rehearsal,
+                          sink_runner::TaskRehearsal::Make(options, WarnOfDryRun));
+  SLUICE_RETURN_IF_ERROR(sink_runner::CheckFilesOfRun(options));
   SLUICE_RETURN_IF_ERROR(CheckListenAddress(options.listen));
-  SLUICE_ASSIGN_OR_RETURN(const auto source, runner::MakeSource(options, WarnOfDryRun, nullptr));
+  SLUICE_ASSIGN_OR_RETURN(const auto source,
+                          sink_runner::MakeSource(options, WarnOfDryRun, nullptr));
 
-  const auto preview = [&options](const runner::CheckedInput& so_far, std::string_view place,
-                                  const runner::RecordTask* task) {
+  const auto preview = [&options](const sink_runner::CheckedInput& so_far, std::string_view place,
+                                  const sink_runner::RecordTask* task) {
     if (task != nullptr && so_far.records - so_far.failed <= kPreviewedRequestsMax)
       PrintPreview(place, options.mapping, *task);
   };
-  SLUICE_ASSIGN_OR_RETURN(const runner::CheckedInput checked,
-                          runner::CheckRecords(*source, *rehearsal, WarnOfDryRun, preview));
+  SLUICE_ASSIGN_OR_RETURN(const sink_runner::CheckedInput checked,
+                          sink_runner::CheckRecords(*source, *rehearsal, WarnOfDryRun, preview));
   const std::uint64_t failed = checked.failed;
   if (failed > 0 && failed == checked.records && UsesMessageFields(rehearsal->mapper())) {
     WarnOfDryRun(
@@ -149,8 +151,8 @@ StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options) {
   WarnOfDryRun(
       fmt::format("dry run: {} read, {} would fail{}; no task was created",
                   Counted(checked.records, "record"), failed,
-                  failed > runner::kListedFailuresMax
-                      ? fmt::format(" (the first {} are listed)", runner::kListedFailuresMax)
+                  failed > sink_runner::kListedFailuresMax
+                      ? fmt::format(" (the first {} are listed)", sink_runner::kListedFailuresMax)
                       : ""));
   return failed == 0 ? ExitCode::kOk : ExitCode::kFailure;
 }

@@ -7,13 +7,14 @@
 // Threading: one thread.
 
 #include "cli/common/exit_code.h"
-#include "runner/options.h"
+#include "sink_runner/options/options.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
 
 /// Returns kFailure if a record would fail. Errors: INVALID_ARGUMENT for invalid options and for a
-/// source other than regular files; those of reading a file, and those of runner::CheckFilesOfRun.
-StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options);
+/// source other than regular files; those of reading a file, and those of
+/// sink_runner::CheckFilesOfRun.
+StatusOr<ExitCode> DryRunSink(const sink_runner::RunnerOptions& options);
 
 }  // namespace sluice::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice sink` creates tasks from a stream of records, with lib/runner.
+// `sluice sink` creates tasks from a stream of records, with src/sink_runner.
 //
 // SIGTERM and SIGINT end the run after a last checkpoint. A second signal kills it, unless it
 // arrives within half a second of the first.

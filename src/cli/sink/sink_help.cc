@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cli/common/help_text.h"
-#include "runner/option_table.h"
+#include "sink_runner/options/option_table.h"
 
 namespace sluice::cli {
 namespace {
@@ -44,7 +44,7 @@ std::string SinkHelp(bool is_short) {
       {"help", "", "Print this text. -h prints only the common flags."},
       {"config", "FILE",
        "YAML file with these flags as its keys. The command line overrides the file"}};
-  for (const runner::Option& option : runner::Options()) {
+  for (const sink_runner::Option& option : sink_runner::Options()) {
     flags.push_back({std::string(option.key), std::string(option.value_form),
                      std::string(option.help), option.default_value});
   }

@@ -10,8 +10,8 @@
 namespace sluice::cli {
 
 StatusOr<std::unique_ptr<SinkStatusServer>> SinkStatusServer::Start(
-    const runner::RunnerOptions& options, sink::MetricRegistry* metrics,
-    const runner::HostStats* stats) {
+    const sink_runner::RunnerOptions& options, sink::MetricRegistry* metrics,
+    const sink_runner::HostStats* stats) {
   std::unique_ptr<SinkStatusServer> self(new SinkStatusServer(options.queue, metrics, stats));
   listener::PortServerOptions port;
   port.listen = {options.listen};

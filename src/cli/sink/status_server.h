@@ -13,17 +13,17 @@
 #include "listener/port_server.h"
 #include "listener/web_access.h"
 #include "net/http.h"
-#include "runner/options.h"
-#include "runner/run_metrics.h"
+#include "sink_runner/options/options.h"
+#include "sink_runner/run/run_metrics.h"
 
 namespace sluice::cli {
 
 class SinkStatusServer final : public net::HttpHandler {
  public:
   /// Errors: those of listener::PortServer::Start.
-  static StatusOr<std::unique_ptr<SinkStatusServer>> Start(const runner::RunnerOptions& options,
-                                                           sink::MetricRegistry* metrics,
-                                                           const runner::HostStats* stats);
+  static StatusOr<std::unique_ptr<SinkStatusServer>> Start(
+      const sink_runner::RunnerOptions& options, sink::MetricRegistry* metrics,
+      const sink_runner::HostStats* stats);
 
   /// The bound address, with its port.
   [[nodiscard]] const std::string& address() const { return server_->addresses().front(); }
@@ -32,12 +32,12 @@ class SinkStatusServer final : public net::HttpHandler {
 
  private:
   SinkStatusServer(const std::string& queue, sink::MetricRegistry* metrics,
-                   const runner::HostStats* stats)
+                   const sink_runner::HostStats* stats)
       : metrics_(queue, metrics, stats) {}
 
   [[nodiscard]] net::HttpResponse ResponseTo(const net::HttpRequest& request) const;
 
-  runner::RunMetrics metrics_;
+  sink_runner::RunMetrics metrics_;
   const listener::WebAccess access_{{}};
   std::unique_ptr<listener::PortServer> server_;
   std::jthread observer_;

@@ -8,7 +8,7 @@
 #include "base/printable.h"
 #include "cli/remote/transfer/task_fields.h"
 #include "front/json/message_json.h"
-#include "runner/not_json.h"
+#include "sink_runner/mapping/not_json.h"
 
 namespace sluice::cli {
 namespace {
@@ -36,7 +36,7 @@ Status ExplainInvalidTaskLine(std::string_view line, const Status& error) {
   if (nlohmann::json::accept(line)) {
     return InvalidArgument("this is not a valid task: {}", CauseOfJsonError(error));
   }
-  const runner::NotJsonReason reason = runner::WhyNotJson(line);
+  const sink_runner::NotJsonReason reason = sink_runner::WhyNotJson(line);
   if (reason.command.empty()) return InvalidArgument("this is not JSON: {}", reason.cause);
   return InvalidArgument("this is not JSON: {}{}; unless the file was cut short, try `{} FILE`",
                          reason.cause, reason.cause_in_file, reason.command);
