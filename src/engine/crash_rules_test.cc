@@ -15,9 +15,9 @@
 #include "engine/threads/committer.h"
 #include "engine/threads/housekeeper.h"
 #include "env/sim/file_system.h"
-#include "store/all_rows.h"
 #include "store/keys.h"
 #include "store/model_store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine {
 namespace {

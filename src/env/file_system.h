@@ -7,7 +7,7 @@
 //   - bytes and size of a file: `File::SyncData`;
 //   - the creation or removal of a name: `FileSystem::SyncDirectory`.
 // PosixFileSystem is the real one, MemoryFileSystem keeps files in memory, and SimFileSystem
-// simulates a disk for tests; all pass file_system_contract.h. RocksDB has its own.
+// simulates a disk for tests; all pass testing/file_system_contract.h. RocksDB has its own.
 //
 // Threading: any thread may use a file system. A file has one writer at a time, and readers beside
 // it. Ownership: files and locks must not outlive their file system. Failure: RESOURCE_EXHAUSTED

@@ -9,11 +9,11 @@
 #include <string>
 #include <thread>
 
-#include "env/file_system_contract.h"
 #include "env/memory/file_system.h"
 #include "env/posix/file_system.h"
 #include "env/posix/owner_rights.h"
 #include "env/sim/file_system.h"
+#include "env/testing/file_system_contract.h"
 
 namespace sluice::env {
 namespace {

@@ -46,7 +46,7 @@ sluice_library(sluice_front_services
 # Fake engines, and messages with random or all fields.
 sluice_test_library(sluice_front_testing
   SOURCES
-    json/random_message.cc pubsub/testing/message_engine.cc tasks/testing/machine_engine.cc testing/field_walk.cc
+    json/testing/random_message.cc pubsub/testing/message_engine.cc tasks/testing/machine_engine.cc testing/field_walk.cc
   DEPS sluice_front_services sluice_core_testing)
 sluice_test_code(sluice_front_testing)
 if(SLUICE_TESTS)

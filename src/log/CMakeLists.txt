@@ -10,7 +10,7 @@ target_include_directories(sluice_log SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
 
 if(SLUICE_TESTS AND NOT SLUICE_SANITIZE)
   sluice_executable(sluice_log_bench
-    SOURCES log_bench.cc
+    SOURCES testing/log_bench.cc
     DEPS sluice_log)
 endif()
 

@@ -10,7 +10,7 @@
 
 #include "base/testing/rounds.h"
 #include "log/format.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::log {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "log/log.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::log {
 namespace {

@@ -22,7 +22,7 @@
 #include "base/testing/rounds.h"
 #include "env/executor.h"
 #include "env/virtual_clock.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::log {
 namespace {

@@ -14,7 +14,7 @@
 #include "env/posix/file_system.h"
 #include "env/thread_pool.h"
 #include "env/virtual_clock.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::log {
 namespace {

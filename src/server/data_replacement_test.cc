@@ -7,7 +7,7 @@
 
 #include "env/posix/file_system.h"
 #include "env/sim/power_cuts.h"
-#include "store/scratch_dir.h"
+#include "store/testing/scratch_dir.h"
 
 namespace sluice::server {
 namespace {

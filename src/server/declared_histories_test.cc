@@ -35,7 +35,7 @@
 #include "server/memory_engine.h"
 #include "sluice/env/system.h"
 #include "store/model_store.h"
-#include "store/soak.h"
+#include "store/testing/soak.h"
 
 namespace sluice::server::declared_histories_test {
 namespace {

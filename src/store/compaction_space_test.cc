@@ -12,9 +12,9 @@
 #include <thread>
 
 #include "env/sleep.h"
-#include "store/all_rows.h"
-#include "store/faulty_files_testing.h"
 #include "store/rocksdb_options.h"
+#include "store/testing/all_rows.h"
+#include "store/testing/faulty_files_testing.h"
 
 namespace sluice::store {
 namespace {

@@ -19,11 +19,11 @@
 #include <thread>
 #include <vector>
 
-#include "store/all_rows.h"
 #include "store/compaction_space.h"
-#include "store/faulty_files_testing.h"
 #include "store/rocksdb_options.h"
-#include "store/scratch_dir.h"
+#include "store/testing/all_rows.h"
+#include "store/testing/faulty_files_testing.h"
+#include "store/testing/scratch_dir.h"
 
 namespace sluice::store::manifest_test {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The store contract on the model, with all keys warm and with half of them cold.
 #include "store/model_store.h"
-#include "store/store_contract.h"
+#include "store/testing/store_contract.h"
 
 namespace sluice::store {
 namespace {

@@ -17,12 +17,12 @@
 #include <cstring>
 #include <random>
 
-#include "store/all_rows.h"
 #include "store/model_store.h"
-#include "store/random_batch.h"
 #include "store/rocksdb_store.h"
-#include "store/scratch_dir.h"
-#include "store/soak.h"
+#include "store/testing/all_rows.h"
+#include "store/testing/random_batch.h"
+#include "store/testing/scratch_dir.h"
+#include "store/testing/soak.h"
 
 namespace sluice::store {
 namespace {

@@ -13,10 +13,10 @@
 
 #include "env/sim/sync_watch.h"
 #include "env/sleep.h"
-#include "store/faulty_files_testing.h"
 #include "store/rocksdb_status.h"
-#include "store/scratch_dir.h"
-#include "store/store_contract.h"
+#include "store/testing/faulty_files_testing.h"
+#include "store/testing/scratch_dir.h"
+#include "store/testing/store_contract.h"
 
 namespace sluice::store {
 namespace {

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "env/sleep.h"
-#include "store/all_rows.h"
-#include "store/faulty_files_testing.h"
 #include "store/keys.h"
 #include "store/model_store.h"
-#include "store/random_batch.h"
+#include "store/testing/all_rows.h"
+#include "store/testing/faulty_files_testing.h"
+#include "store/testing/random_batch.h"
 
 namespace sluice::store::small_tables_test {
 namespace {

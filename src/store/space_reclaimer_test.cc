@@ -17,12 +17,12 @@
 #include <vector>
 
 #include "env/sleep.h"
-#include "store/all_rows.h"
-#include "store/faulty_files_testing.h"
 #include "store/keys.h"
 #include "store/rocksdb_options.h"
-#include "store/soak.h"
 #include "store/sparse_tables.h"
+#include "store/testing/all_rows.h"
+#include "store/testing/faulty_files_testing.h"
+#include "store/testing/soak.h"
 
 namespace sluice::store::space_reclaimer_test {
 namespace {

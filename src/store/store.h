@@ -4,7 +4,7 @@
 // The server's mutable state as ordered keys and values: atomic batches, point reads and bounded
 // scans. The store has no write-ahead log of its own. The log is authoritative, and each batch also
 // contains the log position that it brings the store to (kMetaKey). RocksDB is the real
-// implementation, ModelStore the simulated one; both pass store_contract.h.
+// implementation, ModelStore the simulated one; both pass testing/store_contract.h.
 //
 // Threading: any thread. Concurrent calls of `Apply` take turns.
 // Failure: a write or background error is final: every later `Apply` fails and the process must end

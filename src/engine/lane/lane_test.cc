@@ -16,9 +16,9 @@
 #include "engine/recovery/recovery.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
-#include "store/all_rows.h"
 #include "store/keys.h"
 #include "store/model_store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine {
 namespace {

@@ -12,7 +12,7 @@
 #include "engine/recovery/backup.h"
 #include "engine/testing/file_store.h"
 #include "env/sim/power_cuts.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::engine::backup_content_test {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "engine/testing/file_store.h"
 #include "env/sim/file_system.h"
-#include "log/log_testing.h"
+#include "log/testing/log_testing.h"
 
 namespace sluice::engine {
 namespace {

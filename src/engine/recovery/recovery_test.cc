@@ -7,8 +7,8 @@
 #include <string>
 
 #include "engine/testing/stored_data.h"
-#include "store/all_rows.h"
 #include "store/keys.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine::recovery_test {
 namespace {

@@ -12,9 +12,9 @@
 #include "engine/records/message_records.h"
 #include "engine/records/task_records.h"
 #include "engine/recovery/repair.h"
-#include "store/all_rows.h"
 #include "store/keys.h"
 #include "store/model_store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine::repair_rules_test {
 namespace {

@@ -19,8 +19,8 @@
 #include "engine/testing/lane_testing.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
-#include "store/all_rows.h"
 #include "store/model_store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine {
 namespace {

@@ -12,8 +12,8 @@
 #include "engine/records/task_records.h"
 #include "engine/testing/lane_testing.h"
 #include "engine/testing/stored_data.h"
-#include "store/all_rows.h"
 #include "store/keys.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine::restart_test {
 namespace {

@@ -12,8 +12,8 @@
 #include "env/sim/file_system.h"
 #include "env/virtual_clock.h"
 #include "log/format.h"
-#include "store/all_rows.h"
 #include "store/model_store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::engine {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/backup/backup_testing.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

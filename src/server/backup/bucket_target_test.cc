@@ -2,8 +2,8 @@
 // A manifest in the bucket is a backup that can be restored, whatever fails during the upload.
 #include <string>
 
-#include "server/backup/backup_testing.h"
 #include "server/backup/generation.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

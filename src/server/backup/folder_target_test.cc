@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <string>
 
-#include "server/backup/backup_testing.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

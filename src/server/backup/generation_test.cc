@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "server/backup/backup_testing.h"
 #include "server/backup/outdated_data.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "server/backup/backup_testing.h"
 #include "server/backup/empty_start.h"
 #include "server/backup/generation.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

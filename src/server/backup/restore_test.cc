@@ -9,7 +9,7 @@
 #include <string>
 
 #include "log/format.h"
-#include "server/backup/backup_testing.h"
+#include "server/backup/testing/backup_testing.h"
 #include "server/backup/verify.h"
 
 namespace sluice::server::backup_testing {

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "server/backup/backup_testing.h"
 #include "server/backup/generation.h"
+#include "server/backup/testing/backup_testing.h"
 
 namespace sluice::server::backup_testing {
 namespace {

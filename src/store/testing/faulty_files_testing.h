@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "store/rocksdb_store.h"
-#include "store/scratch_dir.h"
+#include "store/testing/scratch_dir.h"
 
 namespace sluice::store {
 

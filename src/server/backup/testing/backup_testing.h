@@ -25,14 +25,14 @@
 #include "env/sim/sync_watch.h"
 #include "env/sleep.h"
 #include "server/backup/archive.h"
-#include "server/backup/fake_bucket.h"
 #include "server/backup/restore.h"
 #include "server/backup/target.h"
+#include "server/backup/testing/fake_bucket.h"
 #include "server/forwarding_engine.h"
 #include "server/parts.h"
 #include "sluice/env/system.h"
 #include "store/rocksdb_store.h"
-#include "store/scratch_dir.h"
+#include "store/testing/scratch_dir.h"
 
 namespace sluice::server::backup_testing {
 

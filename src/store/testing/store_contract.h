@@ -16,9 +16,9 @@
 #include <thread>
 #include <vector>
 
-#include "store/all_rows.h"
 #include "store/keys.h"
 #include "store/store.h"
+#include "store/testing/all_rows.h"
 
 namespace sluice::store {
 
