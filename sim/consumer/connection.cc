@@ -82,7 +82,7 @@ class Connection::Handle final : public consumer::Receiver {
   Connection& connection_;
 };
 
-Connection::Connection(Host* host, Service* service, consumer::ReceiverOptions options)
+Connection::Connection(ClientHost* host, Service* service, consumer::ReceiverOptions options)
     : host_(*host),
       world_(host->world()),
       service_(*service),

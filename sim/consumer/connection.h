@@ -24,7 +24,7 @@ namespace sluice::sim::consumers {
 
 class Connection {
  public:
-  Connection(Host* host, Service* service, consumer::ReceiverOptions options);
+  Connection(ClientHost* host, Service* service, consumer::ReceiverOptions options);
 
   /// A receiver that refers to this connection.
   [[nodiscard]] std::unique_ptr<consumer::Receiver> MakeReceiver();
@@ -52,7 +52,7 @@ class Connection {
   void Send(gcp::LeaseTable::Call call);
   void ContinueClose();
 
-  Host& host_;
+  ClientHost& host_;
   World& world_;
   Service& service_;
   const gcp::SubscriberSettings settings_;

@@ -14,9 +14,9 @@
 
 namespace sluice::sim::consumers {
 
-class Host final : public consumer::Timers, public env::Random {
+class ClientHost final : public consumer::Timers, public env::Random {
  public:
-  Host(World* world, int id) : world_(*world), id_(id) {}
+  ClientHost(World* world, int id) : world_(*world), id_(id) {}
 
   [[nodiscard]] World& world() const { return world_; }
   [[nodiscard]] int id() const { return id_; }

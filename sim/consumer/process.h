@@ -44,7 +44,7 @@ class Process {
 
   World& world_;
   Checker& checker_;
-  Host host_;
+  ClientHost host_;
   const std::shared_ptr<SimBroker> broker_;
   consumer::Context context_;
   std::shared_ptr<consumer::Runner> runner_;

@@ -21,7 +21,7 @@ namespace sluice::sim::consumers {
 struct SinkMachine {
   SinkMachine(World* world, int id) : host(world, id) {}
 
-  Host host;
+  ClientHost host;
   std::optional<Connection> connection;
 };
 

@@ -18,7 +18,7 @@ constexpr Duration kFlushDelayMax = absl::Milliseconds(500);
 
 class ObservedSource final : public sink_runner::RecordSource {
  public:
-  ObservedSource(std::unique_ptr<sink_runner::RecordSource> source, const Host* machine,
+  ObservedSource(std::unique_ptr<sink_runner::RecordSource> source, const ClientHost* machine,
                  SinkChecker* checker)
       : source_(std::move(source)), machine_(*machine), checker_(*checker) {}
 
@@ -54,7 +54,7 @@ class ObservedSource final : public sink_runner::RecordSource {
 
  private:
   const std::unique_ptr<sink_runner::RecordSource> source_;
-  const Host& machine_;
+  const ClientHost& machine_;
   SinkChecker& checker_;
 };
 
@@ -128,7 +128,8 @@ void SimulatedInput::Describe(RunEnd* end) const {
 }
 
 std::unique_ptr<sink_runner::RecordSource> Observe(
-    std::unique_ptr<sink_runner::RecordSource> source, const Host* machine, SinkChecker* checker) {
+    std::unique_ptr<sink_runner::RecordSource> source, const ClientHost* machine,
+    SinkChecker* checker) {
   return std::make_unique<ObservedSource>(std::move(source), machine, checker);
 }
 

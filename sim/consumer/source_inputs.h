@@ -51,6 +51,7 @@ class SimulatedInput {
 /// Tells the checker what the sink takes from `source`, and lets simulated time pass while the sink
 /// reads.
 [[nodiscard]] std::unique_ptr<sink_runner::RecordSource> Observe(
-    std::unique_ptr<sink_runner::RecordSource> source, const Host* machine, SinkChecker* checker);
+    std::unique_ptr<sink_runner::RecordSource> source, const ClientHost* machine,
+    SinkChecker* checker);
 
 }  // namespace sluice::sim::consumers

@@ -20,8 +20,8 @@
 #include "sim/consumer/source_inputs.h"
 #include "sim/consumer/source_tasks.h"
 #include "sim/seed_runner.h"
-#include "sink_runner/run/host.h"
 #include "sink_runner/run/input_check.h"
+#include "sink_runner/run/run_loop.h"
 #include "sink_runner/run/task_sink.h"
 #include "sink_runner/sources/file_source.h"
 #include "sink_runner/sources/subscription_source.h"
@@ -130,7 +130,7 @@ class SinkOperator {
       const Status checked = sink_runner::CheckInputOfRun(options, warn, [](const auto&...) {});
       if (!checked.ok()) return {checked};
     }
-    sink_runner::Host host(
+    sink_runner::RunLoop loop(
         {.source = source.get(),
          .sink = sink->get(),
          .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
@@ -140,12 +140,12 @@ class SinkOperator {
          .on_poll =
              [&] {
                (*sink)->state().Verify();
-               if (is_stopped_) host.Stop();
+               if (is_stopped_) loop.Stop();
              },
          .warn = warn,
          .commit_launch = std::launch::deferred});
-    const Status status = host.Run();
-    return {.status = status, .dies_of_signal = host.stats().has_abandoned_records};
+    const Status status = loop.Run();
+    return {.status = status, .dies_of_signal = loop.stats().has_abandoned_records};
   }
 
   std::unique_ptr<sink_runner::RecordSource> MakeSource(

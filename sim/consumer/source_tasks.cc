@@ -66,7 +66,8 @@ class SimulatedThread final : public env::Executor {
 
 class TaskService::Creator final : public sink::TaskCreator {
  public:
-  Creator(TaskService* service, const Host* machine) : service_(*service), machine_(*machine) {}
+  Creator(TaskService* service, const ClientHost* machine)
+      : service_(*service), machine_(*machine) {}
 
   StatusOr<std::unique_ptr<sink::PendingCreate>> Create(
       const google::cloud::tasks::v2::CreateTaskRequest& request,
@@ -126,14 +127,14 @@ class TaskService::Creator final : public sink::TaskCreator {
   }
 
   TaskService& service_;
-  const Host& machine_;
+  const ClientHost& machine_;
   const std::shared_ptr<int> life_ = std::make_shared<int>();  // ends with the process
 };
 
 /// Stores its messages only at a flush.
 class TaskService::Topic final : public sink::DeadLetterQueue {
  public:
-  Topic(TaskService* service, const Host* machine, sink::OriginalRecord original)
+  Topic(TaskService* service, const ClientHost* machine, sink::OriginalRecord original)
       : service_(*service), machine_(*machine), original_(std::move(original)) {}
 
   Status Offer(const sink::FailedTask& failed) override {
@@ -152,12 +153,12 @@ class TaskService::Topic final : public sink::DeadLetterQueue {
 
  private:
   TaskService& service_;
-  const Host& machine_;
+  const ClientHost& machine_;
   const sink::OriginalRecord original_;
   std::vector<std::size_t> offered_;
 };
 
-sink_runner::SinkEnvironment TaskService::Connect(Host* machine, const RunPlan& run,
+sink_runner::SinkEnvironment TaskService::Connect(ClientHost* machine, const RunPlan& run,
                                                   std::shared_ptr<env::FileSystem> files) {
   run_ = run;
   trouble_until_ = absl::InfinitePast();

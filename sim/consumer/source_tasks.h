@@ -26,7 +26,7 @@ class TaskService {
       : world_(*world), plan_(*plan), checker_(*checker) {}
 
   /// Begins a run on `machine`, without trouble so far.
-  [[nodiscard]] sink_runner::SinkEnvironment Connect(Host* machine, const RunPlan& run,
+  [[nodiscard]] sink_runner::SinkEnvironment Connect(ClientHost* machine, const RunPlan& run,
                                                      std::shared_ptr<env::FileSystem> files);
   void BeginTrouble();
   void AddSecret() { has_secret_ = true; }

@@ -52,9 +52,9 @@ struct Use {
   }
 };
 
-class Runner {
+class WorldRun {
  public:
-  Runner(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose)
+  WorldRun(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose)
       : world_(world),
         is_quiet_(is_quiet),
         is_verbose_(is_verbose),
@@ -330,7 +330,7 @@ class Runner {
 }  // namespace
 
 Record Run(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose) {
-  return Runner(world, is_quiet, sabotage, is_verbose).Run();
+  return WorldRun(world, is_quiet, sabotage, is_verbose).Run();
 }
 
 }  // namespace sluice::sim::isolation

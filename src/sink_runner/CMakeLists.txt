@@ -17,8 +17,8 @@ sluice_library(sluice_sink_runner
     sources/file_source_csv.cc sources/framing.cc sources/input_decoder.cc sources/taken_messages.cc sources/text_input.cc
     sources/topic_position.cc
     mapping/body_syntax.cc mapping/braced_names.cc mapping/form_body.cc mapping/json_text.cc mapping/not_json.cc
-    mapping/record_mapper.cc mapping/table_column.cc mapping/template_checks.cc mapping/template_text.cc
-    run/checkpoint_store.cc run/create_results.cc run/dead_letter_file.cc run/failure_policies.cc run/host.cc
+    mapping/task_template.cc mapping/table_column.cc mapping/template_checks.cc mapping/template_text.cc
+    run/checkpoint_store.cc run/create_results.cc run/dead_letter_file.cc run/failure_policies.cc run/run_loop.cc
     run/progress.cc run/record_fate.cc run/run_metrics.cc run/run_state.cc
   DEPS sluice_env sluice_kafka_names sluice_postgres_url sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
     simdjson::simdjson sluice_yaml yaml-cpp Threads::Threads ZLIB::ZLIB)
@@ -34,10 +34,10 @@ sluice_test(sink_runner_test
     sources/file_source_csv_test.cc sources/file_source_drain_test.cc sources/file_source_test.cc sources/framing_test.cc
     sources/input_decoder_test.cc sources/key_wait_detector_test.cc sources/taken_messages_test.cc
     sources/topic_doubt_test.cc sources/topic_position_test.cc
-    mapping/body_syntax_test.cc mapping/json_text_test.cc mapping/not_json_test.cc mapping/record_mapper_test.cc
+    mapping/body_syntax_test.cc mapping/json_text_test.cc mapping/not_json_test.cc mapping/task_template_test.cc
     mapping/table_column_test.cc mapping/template_checks_test.cc
     run/checkpoint_store_test.cc run/create_results_test.cc run/dead_letter_file_test.cc run/failure_policies_test.cc
-    run/host_test.cc run/progress_test.cc run/run_metrics_test.cc run/run_state_test.cc
+    run/run_loop_test.cc run/progress_test.cc run/run_metrics_test.cc run/run_state_test.cc
   DEPS sluice_sink_runner sluice_env_sim sluice_env_sync_watch
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

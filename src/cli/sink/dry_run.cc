@@ -22,7 +22,7 @@
 #include "cli/common/display.h"
 #include "cli/common/terminal.h"
 #include "listener/bound_sockets.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 #include "sink_runner/mapping/template_checks.h"
 #include "sink_runner/run/dry_checks.h"
 #include "sink_runner/run/input_check.h"
@@ -61,7 +61,7 @@ Status CheckListenAddress(const std::string& address) {
   return status.ok() ? status : InvalidArgument("option listen: {}", Message(status));
 }
 
-bool UsesMessageFields(const sink_runner::RecordMapper& mapper) {
+bool UsesMessageFields(const sink_runner::TaskTemplate& mapper) {
   return std::ranges::any_of(mapper.fields(),
                              [](std::string_view field) { return field.starts_with("@message"); });
 }

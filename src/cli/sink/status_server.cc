@@ -11,7 +11,7 @@ namespace sluice::cli {
 
 StatusOr<std::unique_ptr<SinkStatusServer>> SinkStatusServer::Start(
     const sink_runner::RunnerOptions& options, sink::MetricRegistry* metrics,
-    const sink_runner::HostStats* stats) {
+    const sink_runner::RunStats* stats) {
   std::unique_ptr<SinkStatusServer> self(new SinkStatusServer(options.queue, metrics, stats));
   listener::PortServerOptions port;
   port.listen = {options.listen};

@@ -23,7 +23,7 @@ class SinkStatusServer final : public net::HttpHandler {
   /// Errors: those of listener::PortServer::Start.
   static StatusOr<std::unique_ptr<SinkStatusServer>> Start(
       const sink_runner::RunnerOptions& options, sink::MetricRegistry* metrics,
-      const sink_runner::HostStats* stats);
+      const sink_runner::RunStats* stats);
 
   /// The bound address, with its port.
   [[nodiscard]] const std::string& address() const { return server_->addresses().front(); }
@@ -32,7 +32,7 @@ class SinkStatusServer final : public net::HttpHandler {
 
  private:
   SinkStatusServer(const std::string& queue, sink::MetricRegistry* metrics,
-                   const sink_runner::HostStats* stats)
+                   const sink_runner::RunStats* stats)
       : metrics_(queue, metrics, stats) {}
 
   [[nodiscard]] net::HttpResponse ResponseTo(const net::HttpRequest& request) const;

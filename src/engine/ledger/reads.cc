@@ -56,9 +56,9 @@ core::TaskProgress ReadProgress(const store::Store& store, const Capture& overla
   return progress;
 }
 
-class Runner {
+class LedgerReader {
  public:
-  Runner(const store::Store& store, const log::Log& log, const ReadRequest& request)
+  LedgerReader(const store::Store& store, const log::Log& log, const ReadRequest& request)
       : store_(store), log_(log), overlay_(request.overlay) {
     result_.id = request.id;
     std::visit([this](const auto& what) { Run(what); }, request.what);
@@ -241,7 +241,7 @@ void CaptureFor(const Overlay& overlay, ReadRequest* request) {
 }
 
 ReadResult RunRead(const store::Store& store, const log::Log& log, const ReadRequest& request) {
-  return Runner(store, log, request).Take();
+  return LedgerReader(store, log, request).Take();
 }
 
 }  // namespace sluice::engine

@@ -5,7 +5,7 @@
 
 namespace sluice::sink_runner {
 
-void UntypedJsonWarning::Check(const RecordMapper& mapper, const RecordMapper::Task& task) {
+void UntypedJsonWarning::Check(const TaskTemplate& mapper, const TaskTemplate::Task& task) {
   if (!warn_ || !mapper.HasUntypedJson(task)) return;
   std::exchange(warn_, nullptr)(fmt::format(
       "warning: a body is JSON but has no Content-Type, so its receiver may ignore it; add "

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "env/warnings.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 
 namespace sluice::sink_runner {
 
@@ -17,7 +17,7 @@ class UntypedJsonWarning {
  public:
   explicit UntypedJsonWarning(env::Warnings::Receiver warn) : warn_(std::move(warn)) {}
 
-  void Check(const RecordMapper& mapper, const RecordMapper::Task& task);
+  void Check(const TaskTemplate& mapper, const TaskTemplate::Task& task);
 
  private:
   env::Warnings::Receiver warn_;  // empty after the warning

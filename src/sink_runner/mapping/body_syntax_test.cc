@@ -5,7 +5,7 @@
 #include <string>
 
 #include "sink_runner/mapping/json_text.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 
 // The exact bytes for each place of a field. tests/sink/bodies_test.py gives random bodies to real
 // parsers.
@@ -24,7 +24,7 @@ constexpr const char* kXml = "text/xml";
 std::string BodyOf(const std::string& type, const std::string& text, const nlohmann::json& value) {
   MappingOptions options{.url = "http://h/", .body_format = "template", .body_template = text};
   if (!type.empty()) options.headers = {{"Content-Type", type}};
-  const StatusOr<RecordMapper> mapper = RecordMapper::Make(options);
+  const StatusOr<TaskTemplate> mapper = TaskTemplate::Make(options);
   if (!mapper.ok()) return std::string(Message(mapper.status()));
   const auto task = mapper->ToTask({.record = {}, .fields = {{"v", value}}});
   return task.ok() ? task->http_request().body() : std::string(Message(task.status()));

@@ -12,7 +12,7 @@
 
 #include "sink_runner/mapping/braced_names.h"
 #include "sink_runner/mapping/json_text.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 #include "sink_runner/options/blank.h"
 
 namespace sluice::sink_runner {
@@ -39,12 +39,12 @@ struct TemplateFinding {
 
 class TemplateChecker {
  public:
-  TemplateChecker(const RunnerOptions& options, const RecordMapper& mapper,
+  TemplateChecker(const RunnerOptions& options, const TaskTemplate& mapper,
                   const std::vector<TableColumn>& columns)
       : mapping_(options.mapping), mapper_(mapper), columns_(columns) {}
 
   std::vector<TemplateFinding> Check() && {
-    for (const RecordMapper::NamedTemplate& each : mapper_.templates()) {
+    for (const TaskTemplate::NamedTemplate& each : mapper_.templates()) {
       CheckBracedNames(each);
       if (each.use == Use::kBody) CheckJsonBody(*each.text);
       if (each.use == Use::kTaskId && each.text->is_fixed()) ReportConstantTaskId();
@@ -59,7 +59,7 @@ class TemplateChecker {
   }
 
  private:
-  using Use = RecordMapper::NamedTemplate::Use;
+  using Use = TaskTemplate::NamedTemplate::Use;
 
   void Report(bool is_evident, std::string text) {
     findings_.push_back({.is_evident = is_evident, .text = std::move(text)});
@@ -70,14 +70,14 @@ class TemplateChecker {
     const bool is_whole_record =
         mapping_.body_format == "record" || mapping_.body_format == "form-urlencoded";
     return (mapper_.HasBody() && is_whole_record) ||
-           std::ranges::any_of(mapper_.templates(), [](const RecordMapper::NamedTemplate& each) {
+           std::ranges::any_of(mapper_.templates(), [](const TaskTemplate::NamedTemplate& each) {
              return (each.use == Use::kBody || each.use == Use::kUrlOrHeader) &&
                     !each.text->is_fixed();
            });
   }
 
   /// Whether `name` is evidently a field, and the tasks would lose content without it.
-  [[nodiscard]] bool LosesContent(const RecordMapper::NamedTemplate& in,
+  [[nodiscard]] bool LosesContent(const TaskTemplate::NamedTemplate& in,
                                   const BracedName& name) const {
     const bool is_constant = in.text->is_fixed();
     // A task-id is never sent, so no receiver could give the name another meaning.
@@ -91,7 +91,7 @@ class TemplateChecker {
   }
 
   /// Reports one name for each template: an evident one, or else the first doubtful one.
-  void CheckBracedNames(const RecordMapper::NamedTemplate& in) {
+  void CheckBracedNames(const TaskTemplate::NamedTemplate& in) {
     const bool is_for_graphql = absl::StrContains(media_type_, "graphql") ||
                                 absl::StrContains(absl::AsciiStrToLower(mapping_.url), "graphql");
     // A hyphen in place of each field cannot become part of a name.
@@ -149,7 +149,7 @@ class TemplateChecker {
 
   void ReportUnsentBody() {
     const bool has_field =
-        std::ranges::any_of(mapper_.templates(), [](const RecordMapper::NamedTemplate& each) {
+        std::ranges::any_of(mapper_.templates(), [](const TaskTemplate::NamedTemplate& each) {
           return each.use != Use::kInstruction && !each.text->is_fixed();
         });
     Report(!has_field,
@@ -161,7 +161,7 @@ class TemplateChecker {
   }
 
   const MappingOptions& mapping_;
-  const RecordMapper& mapper_;
+  const TaskTemplate& mapper_;
   const std::vector<TableColumn>& columns_;
   const std::string media_type_ = MediaTypeOf(mapping_);
   const bool uses_record_ = RequestUsesRecord();
@@ -172,7 +172,7 @@ class TemplateChecker {
 
 StatusOr<std::vector<std::string>> CheckTemplates(const RunnerOptions& options,
                                                   const std::vector<TableColumn>& columns) {
-  SLUICE_ASSIGN_OR_RETURN(const RecordMapper mapper, RecordMapper::Make(options.mapping));
+  SLUICE_ASSIGN_OR_RETURN(const TaskTemplate mapper, TaskTemplate::Make(options.mapping));
   std::vector<std::string> warnings;
   for (const TemplateFinding& finding : TemplateChecker(options, mapper, columns).Check()) {
     if (finding.is_evident) return InvalidArgument("{}", finding.text);

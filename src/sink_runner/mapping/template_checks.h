@@ -18,7 +18,7 @@
 namespace sluice::sink_runner {
 
 /// Returns the warnings to print. `columns` are those of the table, if that is the source.
-/// Errors: INVALID_ARGUMENT for an evident mistake, and those of RecordMapper::Make.
+/// Errors: INVALID_ARGUMENT for an evident mistake, and those of TaskTemplate::Make.
 [[nodiscard]] StatusOr<std::vector<std::string>> CheckTemplates(
     const RunnerOptions& options, const std::vector<TableColumn>& columns = {});
 

@@ -399,7 +399,7 @@ bool OutboxRelay::IsRefusal(const sink::Failure& failure) const {
          Fate::kGivenBack;
 }
 
-void OutboxRelay::OnResult(const RecordId& id, const RecordMapper::Task& task,
+void OutboxRelay::OnResult(const RecordId& id, const TaskTemplate::Task& task,
                            const sink::CreateOutcome& outcome) {
   const auto& key = std::get<std::string>(id);
   if (TakeBackWithdrawn(key, outcome)) return;
@@ -411,7 +411,7 @@ void OutboxRelay::OnResult(const RecordId& id, const RecordMapper::Task& task,
   if (row.definition == definitions_ && std::exchange(is_guarding_, false)) known_.ReleaseHeld();
 }
 
-void OutboxRelay::OnFailed(const std::string& key, const RecordMapper::Task* task,
+void OutboxRelay::OnFailed(const std::string& key, const TaskTemplate::Task* task,
                            const sink::Failure& cause) {
   KnownRows::Row& row = known_.at(key);
   FailedRecord failed{.id = key,

@@ -43,8 +43,8 @@
 #include "sink_runner/outbox/row_mapper.h"
 #include "sink_runner/outbox/row_order.h"
 #include "sink_runner/run/failed_records.h"
-#include "sink_runner/run/host.h"
 #include "sink_runner/run/record_writer.h"
+#include "sink_runner/run/run_loop.h"
 
 namespace sluice::sink_runner {
 
@@ -61,7 +61,7 @@ class OutboxRelay {
   /// Errors: also FAILED_PRECONDITION if rows are held at the end.
   Status Run(const std::function<bool()>& is_stopped);
 
-  [[nodiscard]] const HostStats& stats() const { return stats_; }
+  [[nodiscard]] const RunStats& stats() const { return stats_; }
 
  private:
   using State = KnownRows::State;
@@ -90,9 +90,9 @@ class OutboxRelay {
   /// Returns false if the outcome is not that of a withdrawn create.
   bool TakeBackWithdrawn(const std::string& key, const sink::CreateOutcome& outcome);
   [[nodiscard]] bool IsRefusal(const sink::Failure& failure) const;
-  void OnResult(const RecordId& id, const RecordMapper::Task& task,
+  void OnResult(const RecordId& id, const TaskTemplate::Task& task,
                 const sink::CreateOutcome& outcome);
-  void OnFailed(const std::string& key, const RecordMapper::Task* task, const sink::Failure& cause);
+  void OnFailed(const std::string& key, const TaskTemplate::Task* task, const sink::Failure& cause);
   void Hold(KnownRows::Row& row, std::string reason);
   void ReviewHeldRows();
   void Fail(const Status& failure);
@@ -111,7 +111,7 @@ class OutboxRelay {
   env::Warnings held_warnings_;
   UntypedJsonWarning untyped_json_;
   RowOrder order_;
-  HostStats stats_;
+  RunStats stats_;
   const std::shared_ptr<Gauges> gauges_ = std::make_shared<Gauges>();
   std::unique_ptr<OutboxReader> reader_;
   std::optional<RowMapper> mapper_;

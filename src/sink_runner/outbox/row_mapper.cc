@@ -9,7 +9,7 @@ namespace sluice::sink_runner {
 
 StatusOr<RowMapper> RowMapper::Make(const MappingOptions& options,
                                     const std::vector<TableColumn>& columns) {
-  SLUICE_ASSIGN_OR_RETURN(RecordMapper records, RecordMapper::MakeForTable(options, columns));
+  SLUICE_ASSIGN_OR_RETURN(TaskTemplate records, TaskTemplate::MakeForTable(options, columns));
   RowMapper mapper(std::move(records));
   for (const std::string_view field : mapper.records_.key_fields()) {
     const TableColumn* const column = FindColumn(columns, field);

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "sink_runner/mapping/record_mapper.h"
 #include "sink_runner/mapping/table_column.h"
+#include "sink_runner/mapping/task_template.h"
 #include "sink_runner/run/record_task.h"
 
 namespace sluice::sink_runner {
@@ -27,7 +27,7 @@ class RowMapper {
   /// Leaves `record` as it is. `identity` is that of OutboxReader::IdentityOf.
   [[nodiscard]] StatusOr<RecordTask> Map(Record& record, std::string identity) const;
 
-  [[nodiscard]] const RecordMapper& records() const { return records_; }
+  [[nodiscard]] const TaskTemplate& records() const { return records_; }
   /// A column that the templates need and the table lacks, so that every row fails; or empty.
   [[nodiscard]] const std::string& missing_column() const { return missing_column_; }
 
@@ -37,9 +37,9 @@ class RowMapper {
   [[nodiscard]] bool deduplicates_by_serial() const { return deduplicates_ && has_serial_key_; }
 
  private:
-  explicit RowMapper(RecordMapper records) : records_(std::move(records)) {}
+  explicit RowMapper(TaskTemplate records) : records_(std::move(records)) {}
 
-  RecordMapper records_;
+  TaskTemplate records_;
   bool wants_fields_ = records_.wants_fields();
   bool deduplicates_ = false;
   bool has_serial_key_ = false;

@@ -15,7 +15,7 @@
 #include "base/json_codec.h"
 #include "base/text.h"
 #include "env/sleep.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 
 namespace sluice::sink_runner {
 namespace {

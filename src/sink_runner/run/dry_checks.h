@@ -31,7 +31,7 @@ class TaskRehearsal {
   /// Errors: the reason for which the record would fail.
   StatusOr<RecordTask> Try(Record record);
 
-  [[nodiscard]] const RecordMapper& mapper() const { return builder_.mapper(); }
+  [[nodiscard]] const TaskTemplate& mapper() const { return builder_.mapper(); }
 
  private:
   explicit TaskRehearsal(TaskBuilder builder) : builder_(std::move(builder)) {}

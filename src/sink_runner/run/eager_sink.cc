@@ -69,7 +69,7 @@ class EagerSink final : public SinkPort {
     std::atomic<std::int64_t> held{0};
   };
 
-  void OnResult(const RecordId& id, const RecordMapper::Task& task,
+  void OnResult(const RecordId& id, const TaskTemplate::Task& task,
                 const sink::CreateOutcome& outcome) {
     const auto large = large_records_.extract(std::get<std::uint64_t>(id));
     if (!outcome) return state().OnTask(std::get<std::uint64_t>(id));

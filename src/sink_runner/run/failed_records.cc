@@ -139,7 +139,7 @@ Status FailedRecords::Store() {
     current_ = &failed.record;
     // A message has room for either the task or the record.
     const bool has_task = failed.task && (!is_topic_ || failed.record.text.empty());
-    const RecordMapper::Task* const task = has_task ? &*failed.task : nullptr;
+    const TaskTemplate::Task* const task = has_task ? &*failed.task : nullptr;
     SLUICE_RETURN_IF_ERROR(letters_->Offer({queue_, task, MessageOf(failed), failed.cause}));
   }
   return letters_->Flush();

@@ -83,7 +83,7 @@ std::string Joined(const std::vector<Figure>& figures) {
 
 }  // namespace
 
-ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics) {
+ProgressStats ReadProgress(const RunStats& stats, sink::MetricRegistry& metrics) {
   ProgressStats shown;
   shown.records = stats.records;
   shown.blank_lines = stats.blank_lines;
@@ -145,11 +145,11 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
   return text;
 }
 
-std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last) {
+std::string Progress::Line(const RunStats& stats, SteadyTime now, bool is_last) {
   return ProgressText(Measure(stats, now, is_last));
 }
 
-std::string Progress::LiveLine(const HostStats& stats, SteadyTime now, std::size_t columns) {
+std::string Progress::LiveLine(const RunStats& stats, SteadyTime now, std::size_t columns) {
   ProgressStats shown = Measure(stats, now, /*is_last=*/false);
   const auto finished = static_cast<std::uint64_t>(shown.tasks + shown.existing + shown.failed);
   if (shown.records == 0) resumed_ = {now, finished};
@@ -170,7 +170,7 @@ std::string Progress::LiveLine(const HostStats& stats, SteadyTime now, std::size
   return ProgressText(shown, columns);
 }
 
-ProgressStats Progress::Measure(const HostStats& stats, SteadyTime now, bool is_last) {
+ProgressStats Progress::Measure(const RunStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
   ProgressStats shown = ReadProgress(stats, *metrics_);
   const SteadyTime last_checkpoint = stats.last_checkpoint;
@@ -186,7 +186,7 @@ ProgressStats Progress::Measure(const HostStats& stats, SteadyTime now, bool is_
   return shown;
 }
 
-void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
+void Progress::Show(const RunStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
   if (!is_last && now - last_.time < kProgressInterval) return;
   ProgressStats shown = Measure(stats, now, is_last);

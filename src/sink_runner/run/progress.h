@@ -3,7 +3,7 @@
 
 // Progress reports of a run: a line at regular intervals, or its text for a status line.
 //
-// Threading: one thread at a time, which may differ from that of the host. Ownership: stats and
+// Threading: one thread at a time, which may differ from that of the loop. Ownership: stats and
 // metrics must outlive it.
 
 #include <chrono>
@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "sink_runner/run/host.h"
+#include "sink_runner/run/run_loop.h"
 #include "sluice/sink/metrics.h"
 
 namespace sluice::sink_runner {
@@ -41,7 +41,7 @@ struct ProgressStats {
   std::optional<double> seconds_left = {};
 };
 /// Everything but the rate, the age of the checkpoint and the estimates.
-[[nodiscard]] ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics);
+[[nodiscard]] ProgressStats ReadProgress(const RunStats& stats, sink::MetricRegistry& metrics);
 [[nodiscard]] std::string ProgressText(const ProgressStats& stats);
 /// Leaves out the least important figures until the text fits into `columns`. Failures stay
 /// longest.
@@ -58,18 +58,18 @@ class Progress {
   /// Prints a line when the interval has passed, or after a longer one if nothing has changed; the
   /// first call starts the first interval. With `is_last` always prints a line, with the average
   /// rate of the run, and adds the lines of the queues.
-  void Show(const HostStats& stats, SteadyTime now, bool is_last = false);
+  void Show(const RunStats& stats, SteadyTime now, bool is_last = false);
 
   /// The text of such a line, for callers that print it themselves. The rate is that since the
   /// previous one.
-  std::string Line(const HostStats& stats, SteadyTime now, bool is_last = false);
+  std::string Line(const RunStats& stats, SteadyTime now, bool is_last = false);
   /// The same for a terminal with this many columns. It begins with the share that is done and the
   /// time left, if the size of the input is known.
-  std::string LiveLine(const HostStats& stats, SteadyTime now, std::size_t columns);
+  std::string LiveLine(const RunStats& stats, SteadyTime now, std::size_t columns);
 
  private:
   /// Returns the figures of a line, and begins the next interval.
-  ProgressStats Measure(const HostStats& stats, SteadyTime now, bool is_last);
+  ProgressStats Measure(const RunStats& stats, SteadyTime now, bool is_last);
 
   std::FILE* out_;
   sink::MetricRegistry* metrics_;

@@ -47,7 +47,7 @@ TEST(Progress, ANarrowLineLeavesOutItsLeastImportantFigures) {
 TEST(Progress, TheTimeLeftCountsOnlyTheBytesThatThisRunHasFinished) {
   sink::MetricRegistry metrics;
   Progress progress(stderr, &metrics);
-  HostStats stats;
+  RunStats stats;
   SteadyTime now{std::chrono::hours(1)};
   progress.LiveLine(stats, now, 80);
   metrics.GetCounter(kTasksCreated).Add(70);  // of a restored batch
@@ -70,7 +70,7 @@ TEST(Progress, WritesALineEveryTenSecondsAndAtTheEnd) {
     sink::MetricRegistry metrics;
     metrics.GetCounter("writer.numRecordsSendErrors").Add(2);
     Progress progress(file, &metrics);
-    HostStats stats;
+    RunStats stats;
     stats.records = 7;
     SteadyTime now{std::chrono::hours(1)};
     progress.Show(stats, now);  // only starts the first interval
@@ -92,7 +92,7 @@ TEST(Progress, AnIdleRunRepeatsItsLineOnlyEveryTenMinutes) {
   std::FILE* const file = std::tmpfile();
   sink::MetricRegistry metrics;
   Progress progress(file, &metrics);
-  const HostStats stats;
+  const RunStats stats;
   SteadyTime now{std::chrono::hours(1)};
   for (int i = 0; i <= 6 * 25; ++i) progress.Show(stats, now += std::chrono::seconds(10));
   EXPECT_EQ(std::ftell(file), 3 * (std::ssize(ProgressText({})) + 1));
@@ -104,7 +104,7 @@ TEST(Progress, TheLastLineHasTheRateOfTheWholeRun) {
     std::FILE* const file = std::tmpfile();
     sink::MetricRegistry metrics;
     Progress progress(file, &metrics);
-    HostStats stats;
+    RunStats stats;
     SteadyTime now{std::chrono::hours(1)};
     progress.Show(stats, now);
     stats.records = records;

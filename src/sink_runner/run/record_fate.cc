@@ -21,7 +21,7 @@ Fault Classify(const sink::Failure& failure) {
   return sink::IsUnknownSecret(failure) ? Fault::kUnknownSecret : Fault::kOfRun;
 }
 
-Fault Classify(const sink::Failure& failure, const RecordMapper& mapper) {
+Fault Classify(const sink::Failure& failure, const TaskTemplate& mapper) {
   const Fault fault = Classify(failure);
   const bool is_of_options =
       fault == Fault::kUnknownSecret && !mapper.IsUnknownSecretOfRecord(failure);

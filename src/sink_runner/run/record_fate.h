@@ -11,7 +11,7 @@
 #include <string>
 #include <variant>
 
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 #include "sink_runner/options/options.h"
 #include "sluice/sink/failure.h"
 
@@ -45,7 +45,7 @@ struct FailedRecord {
   /// If the service has refused the task, this has only the place, except for a row and for
   /// RecordTask::record.
   Record record;
-  std::optional<RecordMapper::Task> task;  // if it was sent
+  std::optional<TaskTemplate::Task> task;  // if it was sent
   sink::Failure cause;
 
   /// The error with the place of the record, and without its content.
@@ -57,7 +57,7 @@ struct FailedRecord {
 /// Classifies the failure of a create that is no longer retried.
 [[nodiscard]] Fault Classify(const sink::Failure& failure);
 /// The same, but an unknown secret is the run's fault if the options name it and not the record.
-[[nodiscard]] Fault Classify(const sink::Failure& failure, const RecordMapper& mapper);
+[[nodiscard]] Fault Classify(const sink::Failure& failure, const TaskTemplate& mapper);
 
 /// Returns kHeld, kFailing or kGivenBack. `is_guarded` says whether the startup guard is active.
 [[nodiscard]] Fate FateOf(Fault fault, FailurePolicy policy, bool is_guarded);

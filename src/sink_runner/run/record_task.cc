@@ -28,8 +28,8 @@ StatusOr<TaskBuilder> TaskBuilder::Make(const RunnerOptions& options,
   }
   // A dry run has sample rows in a file, without the types of their columns.
   const bool has_rows = options.postgres.deletes_rows || !options.postgres.url.empty();
-  SLUICE_ASSIGN_OR_RETURN(RecordMapper mapper, has_rows ? RecordMapper::MakeForTable(mapping, {})
-                                                        : RecordMapper::Make(mapping));
+  SLUICE_ASSIGN_OR_RETURN(TaskTemplate mapper, has_rows ? TaskTemplate::MakeForTable(mapping, {})
+                                                        : TaskTemplate::Make(mapping));
   return TaskBuilder(std::move(mapper), std::move(warn));
 }
 

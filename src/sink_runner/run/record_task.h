@@ -14,7 +14,7 @@
 
 #include "env/warnings.h"
 #include "sink_runner/mapping/advice.h"
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 #include "sink_runner/run/run_state.h"
 #include "sink_runner/run/sink_environment.h"
 #include "sluice/sink/record_mapper.h"
@@ -23,7 +23,7 @@
 namespace sluice::sink_runner {
 
 struct RecordTask {
-  RecordMapper::Task task;
+  TaskTemplate::Task task;
   std::string key;  // its digest becomes the name; empty if the run has no task ids
   /// Set if encoding has made the task too large for a dead-letter topic, which then gets this.
   std::shared_ptr<const Record> record = nullptr;
@@ -32,7 +32,7 @@ struct RecordTask {
 /// Builds the tasks of a run on any source but a table.
 class TaskBuilder {
  public:
-  /// Errors: those of RecordMapper::Make.
+  /// Errors: those of TaskTemplate::Make.
   static StatusOr<TaskBuilder> Make(const RunnerOptions& options, env::Warnings::Receiver warn);
 
   /// Returns nothing for a record that fails, and reports that record to `state`.
@@ -42,15 +42,15 @@ class TaskBuilder {
   /// The same for a dry run. Errors: the reason for which the record fails.
   [[nodiscard]] StatusOr<RecordTask> Try(Record record);
 
-  [[nodiscard]] const RecordMapper& mapper() const { return mapper_; }
+  [[nodiscard]] const TaskTemplate& mapper() const { return mapper_; }
 
  private:
-  TaskBuilder(RecordMapper mapper, env::Warnings::Receiver warn)
+  TaskBuilder(TaskTemplate mapper, env::Warnings::Receiver warn)
       : mapper_(std::move(mapper)), untyped_json_(std::move(warn)) {}
 
   [[nodiscard]] StatusOr<RecordTask> TaskOf(const ParsedRecord& parsed);
 
-  RecordMapper mapper_;
+  TaskTemplate mapper_;
   bool wants_fields_ = mapper_.wants_fields();
   UntypedJsonWarning untyped_json_;
 };

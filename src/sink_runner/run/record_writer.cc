@@ -20,7 +20,7 @@ StatusOr<std::unique_ptr<RecordWriter>> RecordWriter::Open(const RunnerOptions& 
   self->metrics_ = metrics->Group("writer");
   sink::EagerWriterParts writer;
   writer.mapper = std::make_unique<TaskHandover>(
-      std::move(queue), parts.has_task_ids, [owner = self.get()](const RecordMapper::Task* task) {
+      std::move(queue), parts.has_task_ids, [owner = self.get()](const TaskTemplate::Task* task) {
         owner->ids_[task] = std::move(*owner->sending_);
       });
   writer.handler = sink::FailJob();
@@ -34,12 +34,12 @@ StatusOr<std::unique_ptr<RecordWriter>> RecordWriter::Open(const RunnerOptions& 
   writer.hooks.is_refusal = std::move(parts.is_refusal);
   writer.hooks.keeps_retrying = std::move(parts.keeps_retrying);
   writer.hooks.on_result = [ids = &self->ids_, report = std::move(parts.on_result)](
-                               const RecordMapper::Task* task, const sink::CreateOutcome& outcome) {
+                               const TaskTemplate::Task* task, const sink::CreateOutcome& outcome) {
     report(ids->at(task), *task, outcome);
   };
   if (parts.may_send) {
     writer.hooks.may_send = [ids = &self->ids_, ask = std::move(parts.may_send)](
-                                const RecordMapper::Task* task) { return ask(ids->at(task)); };
+                                const TaskTemplate::Task* task) { return ask(ids->at(task)); };
   }
   SLUICE_ASSIGN_OR_RETURN(self->writer_, sink::OpenEagerWriter(std::move(writer)));
   return self;

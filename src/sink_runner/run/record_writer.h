@@ -31,7 +31,7 @@ class RecordWriter {
     /// Whether a transient failure is retried although its attempts are used up.
     std::function<bool()> keeps_retrying;
     /// The outcome is empty if the task exists, and otherwise a failure that is no longer retried.
-    std::function<void(const RecordId&, const RecordMapper::Task&, const sink::CreateOutcome&)>
+    std::function<void(const RecordId&, const TaskTemplate::Task&, const sink::CreateOutcome&)>
         on_result;
     /// If set, it is asked before each attempt, as sink::ResultHooks::may_send.
     std::function<StatusOr<bool>(const RecordId&)> may_send = nullptr;
@@ -69,7 +69,7 @@ class RecordWriter {
   std::vector<std::pair<RecordId, RecordTask>> unsent_;
   RecordId* sending_ = nullptr;
   /// By the address of the task in the writer, which reuses the address after the result.
-  absl::flat_hash_map<const RecordMapper::Task*, RecordId> ids_;
+  absl::flat_hash_map<const TaskTemplate::Task*, RecordId> ids_;
   std::shared_ptr<sink::Mailbox> mailbox_;
   std::shared_ptr<sink::MetricGroup> metrics_;
   std::unique_ptr<sink::SinkWriter> writer_;

@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "sink_runner/run/host.h"
+#include "sink_runner/run/run_loop.h"
 #include "sluice/sink/metrics.h"
 
 namespace sluice::sink_runner {
@@ -24,7 +24,7 @@ inline constexpr std::int64_t kStalledHeldRecords = 10;
 
 class RunMetrics {
  public:
-  RunMetrics(std::string queue, sink::MetricRegistry* metrics, const HostStats* stats)
+  RunMetrics(std::string queue, sink::MetricRegistry* metrics, const RunStats* stats)
       : queue_(std::move(queue)), metrics_(metrics), stats_(stats) {}
 
   /// Measures the stall. Call it about once a second, from one thread.
@@ -38,7 +38,7 @@ class RunMetrics {
  private:
   const std::string queue_;
   sink::MetricRegistry* const metrics_;
-  const HostStats* const stats_;
+  const RunStats* const stats_;
   std::int64_t finished_ = -1;  // records, at the last observation
   SteadyTime stalled_since_;
   std::atomic<std::int64_t> stalled_seconds_{0};

@@ -23,7 +23,7 @@ class RunMetricsTest : public ::testing::Test {
   void Pass(int seconds) { metrics_.Observe(now_ += std::chrono::seconds(seconds)); }
 
   sink::MetricRegistry registry_;
-  HostStats stats_;
+  RunStats stats_;
   RunMetrics metrics_{"q", &registry_, &stats_};
   SteadyTime now_;
 };

@@ -3,7 +3,7 @@
 
 // The state of a run of `sluice sink`: the fate of each record that it has taken and not finished,
 // the startup guard, and the table that says how each cause ends the run. The sink reports results
-// here, and the host asks here whether to read, to checkpoint or to end.
+// here, and the loop asks here whether to read, to checkpoint or to end.
 //
 // The startup guard holds failed records until a task exists, because until then a wrong option may
 // be the cause. The run fails if the guard reaches a limit, or still holds records at the end.

@@ -22,7 +22,7 @@ void Fail(RunState& state, std::uint64_t number, Fault fault, std::size_t bytes 
   const bool was_sent = fault != Fault::kMalformed && fault != Fault::kMisfit;
   state.OnFailure(fault, {.id = number,
                           .record = {.begin = {}, .text = std::string(bytes, 'x'), .place = ""},
-                          .task = was_sent ? std::optional(RecordMapper::Task()) : std::nullopt,
+                          .task = was_sent ? std::optional(TaskTemplate::Task()) : std::nullopt,
                           .cause = sink::Failure(InvalidArgument("why"))});
   state.Verify();
 }

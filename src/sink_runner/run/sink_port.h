@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface of the sink to the host loop: a writer and, with exactly-once delivery, a
+// The interface of the sink to the loop: a writer and, with exactly-once delivery, a
 // committer. The loop and its checkpoints do not know the content of a batch.
 //
-// Threading: the thread of the host, except Commit, which runs on another thread concurrently with
+// Threading: the thread of the loop, except Commit, which runs on another thread concurrently with
 // the other functions, one commit at a time.
 // Failure: the result of each record, and any failure of a writer, goes to the run's state. Every
 // returned error ends the run.

@@ -446,7 +446,7 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
     SLUICE_RETURN_IF_ERROR(CheckProgress());
     SLUICE_ASSIGN_OR_RETURN(const bool has_more,
                             drain_ ? FillWhileDraining(timeout) : Fill(timeout));
-    // A signal may have ended the writer within a line, so the host must look for a stop first.
+    // A signal may have ended the writer within a line, so the loop must look for a stop first.
     if (input_->is_end() && bytes_before_.empty() && begin_ < buffer_.size() &&
         buffer_.back() != '\n')
       return Outcome::kNotYet;

@@ -390,7 +390,7 @@ TEST_F(FileSourceTest, SkipsInAPipeByReading) {
       << "3 has no line break yet, and the pipe is open";
   close(writer);
   EXPECT_EQ(*source->Next(absl::Seconds(5), &record), RecordSource::Outcome::kNotYet)
-      << "the host must look for a stop first";
+      << "the loop must look for a stop first";
   EXPECT_EQ(*source->Next(absl::Seconds(5), &record), RecordSource::Outcome::kRecord);
   EXPECT_EQ(record.text, "3");
 }

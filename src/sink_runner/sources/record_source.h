@@ -2,11 +2,11 @@
 #pragma once
 
 // The interface of record sources. A file or a Kafka topic can be read again from a position. A
-// subscription keeps each message until it is acknowledged, which the host requests with `Settle`;
+// subscription keeps each message until it is acknowledged, which the loop requests with `Settle`;
 // a position then contains the messages that may be redelivered. A table in PostgreSQL is not such
 // a source: see outbox/relay.h.
 //
-// Threading: the thread of the host. Failure: errors are permanent.
+// Threading: the thread of the loop. Failure: errors are permanent.
 
 #include <chrono>
 #include <cstddef>
@@ -126,7 +126,7 @@ class RecordSource {
   /// Whether further records may not arrive until some are settled.
   [[nodiscard]] virtual bool is_full() const { return false; }
 
-  /// Whether the source leases only as many records as the host asks for. It does so until the
+  /// Whether the source leases only as many records as the loop asks for. It does so until the
   /// first task exists, because a run that fails uses up a delivery attempt of all that it holds.
   [[nodiscard]] virtual bool is_rationed() const { return false; }
   /// Lets a rationed source deliver one more record than is unsettled.

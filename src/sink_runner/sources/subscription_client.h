@@ -4,7 +4,7 @@
 // What SubscriptionSource needs of Pub/Sub and of the clocks. The simulator has a second
 // implementation.
 //
-// Threading: the thread of the host. The results of acknowledgements may arrive on another thread.
+// Threading: the thread of the loop. The results of acknowledgements may arrive on another thread.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 // Reads records from a Pub/Sub subscription, one for each message. A message is acknowledged only
-// when the host has settled its record; until then its lease is extended. The position contains the
+// when the loop has settled its record; until then its lease is extended. The position contains the
 // messages that may be redelivered: such a redelivery is acknowledged and creates no second record
 // (docs/adr/0014).
 //

@@ -37,7 +37,7 @@ Reply ToReply(StatusOr<std::variant<core::Published, core::SchemaCheckNeeded>> r
 }  // namespace
 
 // Executes a command. Returns nullopt for a waiting pull.
-struct MessageEngine::Runner {
+struct MessageEngine::CommandVisitor {
   MessageEngine& engine;
   engine::Done& done;
   core::MessageMachine& m = engine.world_.machine();
@@ -188,7 +188,7 @@ void MessageEngine::Submit(engine::Command command, engine::Done done) {
   if (message == nullptr) return done(Unimplemented("this engine has no tasks"));
   std::optional<Reply> reply;
   do {
-    reply = std::visit(Runner{*this, done}, *message);
+    reply = std::visit(CommandVisitor{*this, done}, *message);
     world_.Settle();  // also completes reads
   } while (reply && !reply->ok() && core::IsColdRead(reply->status()));
   if (reply) done(*std::move(reply));

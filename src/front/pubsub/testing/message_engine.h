@@ -44,7 +44,7 @@ class MessageEngine final : public engine::Engine {
     SubscriptionName name;
     engine::Done done;
   };
-  struct Runner;
+  struct CommandVisitor;
 
   /// Ends waiting pulls that have messages, have timed out, or whose subscription has ended.
   void AnswerPulls();

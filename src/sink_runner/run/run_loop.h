@@ -26,7 +26,7 @@
 // before the service sees it; if the service refuses all of the first one, that checkpoint is
 // replaced by the position before the batch.
 //
-// Threading: Run on one thread; Stop and stats from any. Commits run on a thread of the host.
+// Threading: Run on one thread; Stop and stats from any. Commits run on a thread of the loop.
 // Failure: the first error ends the run. The next start completes an interrupted commit.
 
 #include <atomic>
@@ -48,8 +48,8 @@ namespace sluice::sink_runner {
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
-/// The components of a run. The host does not own them.
-struct HostParts {
+/// The components of a run. The loop does not own them.
+struct RunParts {
   RecordSource* source = nullptr;
   SinkPort* sink = nullptr;
   CheckpointStore* checkpoints = nullptr;  // null: no restarts; only without batches
@@ -58,12 +58,12 @@ struct HostParts {
   std::function<SteadyTime()> now;
   std::function<void()> on_poll;  // called often, also while the run waits; may call Stop
   std::function<void(std::string_view)> warn = [](std::string_view /*text*/) {};
-  /// The simulator has no threads, so it defers each commit until the host asks for the result.
+  /// The simulator has no threads, so it defers each commit until the loop asks for the result.
   std::launch commit_launch = std::launch::async;
 };
 
 /// The progress of a run. May be read from any thread.
-struct HostStats {
+struct RunStats {
   std::atomic<std::uint64_t> records{0};
   std::atomic<std::uint64_t> bad_records{0};  // see RunState
   std::atomic<std::uint64_t> blank_lines{0};  // skipped
@@ -88,12 +88,12 @@ struct HostStats {
   std::atomic<SteadyTime> last_checkpoint{SteadyTime()};
 };
 
-class Host {
+class RunLoop {
  public:
-  explicit Host(HostParts parts);
-  Host(const Host&) = delete;
-  Host& operator=(const Host&) = delete;
-  ~Host();
+  explicit RunLoop(RunParts parts);
+  RunLoop(const RunLoop&) = delete;
+  RunLoop& operator=(const RunLoop&) = delete;
+  ~RunLoop();
 
   /// Runs until the end of the input or `Stop`, then checkpoints and commits everything that was
   /// read. Errors: those of source, sink and checkpoint store; FAILED_PRECONDITION for the
@@ -103,7 +103,7 @@ class Host {
   /// Ends the run as the table in run_state.cc says. Run returns after its last commit.
   void Stop() { is_stopping_.store(true, std::memory_order_relaxed); }
 
-  [[nodiscard]] const HostStats& stats() const { return stats_; }
+  [[nodiscard]] const RunStats& stats() const { return stats_; }
 
  private:
   Status RunToEnd();
@@ -140,8 +140,8 @@ class Host {
     SourcePosition position;
   };
 
-  HostParts parts_;
-  HostStats stats_;
+  RunParts parts_;
+  RunStats stats_;
   RunState& state_;
   std::atomic<bool> is_stopping_{false};
   std::uint64_t next_id_ = 1;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 
 #include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
@@ -24,8 +24,8 @@ ParsedRecord Parsed(const std::string& text) {
   return parsed;
 }
 
-StatusOr<RecordMapper::Task> Map(const MappingOptions& options, const std::string& text = kOrder) {
-  SLUICE_ASSIGN_OR_RETURN(const RecordMapper mapper, RecordMapper::Make(options));
+StatusOr<TaskTemplate::Task> Map(const MappingOptions& options, const std::string& text = kOrder) {
+  SLUICE_ASSIGN_OR_RETURN(const TaskTemplate mapper, TaskTemplate::Make(options));
   return mapper.ToTask(Parsed(text));
 }
 
@@ -35,7 +35,7 @@ MappingOptions To(const std::string& url) {
   return options;
 }
 
-TEST(RecordMapper, TheBodyIsTheRecordByDefault) {
+TEST(TaskTemplate, TheBodyIsTheRecordByDefault) {
   const auto task = Map(To("http://h/p"));
   ASSERT_TRUE(task.ok()) << task.status();
   EXPECT_EQ(task->http_request().url(), "http://h/p");
@@ -45,21 +45,21 @@ TEST(RecordMapper, TheBodyIsTheRecordByDefault) {
   EXPECT_FALSE(task->has_schedule_time());
 }
 
-TEST(RecordMapper, FieldsInAUrlAreEncodedButNotAtItsStart) {
+TEST(TaskTemplate, FieldsInAUrlAreEncodedButNotAtItsStart) {
   EXPECT_EQ(Map(To("http://h/${id}/${a.b.1}?n=${n}"))->http_request().url(),
             "http://h/o%201/2?n=7");
   EXPECT_EQ(Map(To("${to}/${id|raw}"), R"({"to":"https://s","id":"a"})")->http_request().url(),
             "https://s/a");
 }
 
-TEST(RecordMapper, HeadersScheduleBodyAndKeyAreTemplatesToo) {
+TEST(TaskTemplate, HeadersScheduleBodyAndKeyAreTemplatesToo) {
   MappingOptions options = To("http://h/");
   options.headers = {{"X-Id", "id=${id}"}};
   options.schedule_time = "${at}";
   options.task_id = "order-${n}";
   options.body_format = "template";
   options.body_template = R"({"o":${id|json},"cost":"$$${n}"})";
-  const auto mapper = RecordMapper::Make(options);
+  const auto mapper = TaskTemplate::Make(options);
   ASSERT_TRUE(mapper.ok()) << mapper.status();
   const auto task = mapper->ToTask(Parsed(kOrder));
   ASSERT_TRUE(task.ok()) << task.status();
@@ -83,7 +83,7 @@ std::string FilledBody(const std::string& text, const std::string& type = "",
   return task.ok() ? task->http_request().body() : task.status().ToString();
 }
 
-TEST(RecordMapper, InsideAJsonStringAFieldIsEscapedAndHasNoQuotes) {
+TEST(TaskTemplate, InsideAJsonStringAFieldIsEscapedAndHasNoQuotes) {
   for (const char* type : {"", "application/json", "Application/JSON; charset=utf-8",
                            "application/ld+json", "application/x-ndjson", "application/jsonl"}) {
     EXPECT_EQ(FilledBody(R"({"a":"Failed: ${s|json}.","b":${s|json}})", type),
@@ -94,13 +94,13 @@ TEST(RecordMapper, InsideAJsonStringAFieldIsEscapedAndHasNoQuotes) {
             R"(["10.10","{\"a\":[\"b\"]}",{"a":["b"]}])");
 }
 
-TEST(RecordMapper, AFieldInAJsonStringIsEscapedUnlessItNamesAnotherEncoding) {
+TEST(TaskTemplate, AFieldInAJsonStringIsEscapedUnlessItNamesAnotherEncoding) {
   EXPECT_EQ(FilledBody(R"(["${s}",${n}])"), R"(["27\" \\n\n",10.10])");
   EXPECT_EQ(FilledBody(R"(["${s|raw}","${s|url}"])"), "[\"27\" \\n\n\",\"27%22%20%5Cn%0A\"]");
   EXPECT_EQ(FilledBody(R"("${s}")", "text/csv"), "\"27\" \\n\n\"");
 }
 
-TEST(RecordMapper, OutsideJsonBodiesQuotesAroundAFieldChangeNothing) {
+TEST(TaskTemplate, OutsideJsonBodiesQuotesAroundAFieldChangeNothing) {
   const std::string record = R"({"s":"a"})";
   const std::string text = R"(["${s|json}"])";
   const std::string filled = R"([""a""])";
@@ -115,10 +115,10 @@ TEST(RecordMapper, OutsideJsonBodiesQuotesAroundAFieldChangeNothing) {
   ASSERT_TRUE(task.ok()) << task.status();
   EXPECT_EQ(task->http_request().url(), "http://h/" + filled);
   EXPECT_EQ(task->http_request().headers().at("X-A"), filled);
-  EXPECT_EQ(RecordMapper::Make(options)->ToKey(Parsed(record)).value(), filled);
+  EXPECT_EQ(TaskTemplate::Make(options)->ToKey(Parsed(record)).value(), filled);
 }
 
-TEST(RecordMapper, RandomTextsArriveUnchangedInAJsonTemplate) {
+TEST(TaskTemplate, RandomTextsArriveUnchangedInAJsonTemplate) {
   constexpr std::array kPieces = {"\"", "\\", "\\n", "\\u0041", "${s}", "/", "é", "\u2028", "😀"};
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 random(seed);
@@ -150,14 +150,14 @@ TEST(RecordMapper, RandomTextsArriveUnchangedInAJsonTemplate) {
   }
 }
 
-TEST(RecordMapper, ATemplateThatIsAJsonObjectOrArrayHasThatType) {
+TEST(TaskTemplate, ATemplateThatIsAJsonObjectOrArrayHasThatType) {
   const auto type_of = [](const char* text, HeaderList headers = {}, const char* method = "POST") {
     MappingOptions options = To("http://h/");
     options.body_format = "template";
     options.body_template = text;
     options.headers = std::move(headers);
     options.method = method;
-    const RecordMapper::Task task = Map(options).value();
+    const TaskTemplate::Task task = Map(options).value();
     std::string types;
     for (const auto& header : task.http_request().headers()) types += header.second;
     return types;
@@ -172,7 +172,7 @@ TEST(RecordMapper, ATemplateThatIsAJsonObjectOrArrayHasThatType) {
   }
 }
 
-TEST(RecordMapper, ScheduleTimesAreWithinTheRangeOfTheApi) {
+TEST(TaskTemplate, ScheduleTimesAreWithinTheRangeOfTheApi) {
   MappingOptions options = To("http://h/");
   options.schedule_time = "${at}";
   for (const char* at : {"infinite-future", "infinite-past", "253402300800", "soon", ""}) {
@@ -192,7 +192,7 @@ std::string ScheduledAt(const std::string& at) {
                      task->schedule_time().nanos() / 1000);
 }
 
-TEST(RecordMapper, SecondsMayHaveAFraction) {
+TEST(TaskTemplate, SecondsMayHaveAFraction) {
   EXPECT_EQ(ScheduledAt("1896084000.25"), "1896084000.250000");
   EXPECT_EQ(ScheduledAt(R"("1896084000.000001")"), "1896084000.000001");
   EXPECT_EQ(ScheduledAt("253402300799.99999999999999999999999"), "253402300799.999999");
@@ -207,14 +207,14 @@ TEST(RecordMapper, SecondsMayHaveAFraction) {
   }
 }
 
-TEST(RecordMapper, TheErrorForALocalTimeSaysThatItsOffsetIsMissing) {
+TEST(TaskTemplate, TheErrorForALocalTimeSaysThatItsOffsetIsMissing) {
   for (const char* at : {"2030-01-31T10:00:00", "2030-01-31 10:00:00.123456", "2030-01-31T10:00",
                          "2030-01-31 10:00"}) {
     EXPECT_THAT(ScheduledAt(fmt::format(R"("{}")", at)), HasSubstr("without an offset")) << at;
   }
 }
 
-TEST(RecordMapper, OnlyAFileIsSuspectedOfACrash) {
+TEST(TaskTemplate, OnlyAFileIsSuspectedOfACrash) {
   const auto error_of = [](Record record) {
     record.text = std::string("\0\0\0\0\x0c{}", 7);
     ParsedRecord parsed;
@@ -226,7 +226,7 @@ TEST(RecordMapper, OnlyAFileIsSuspectedOfACrash) {
   EXPECT_THAT(error_of(message), testing::EndsWith("so it may be binary data"));
 }
 
-TEST(RecordMapper, JsonOrNullInsertsNullAndIsOtherwiseLikeJson) {
+TEST(TaskTemplate, JsonOrNullInsertsNullAndIsOtherwiseLikeJson) {
   const std::string text =
       "{\"a\": ${z|json-or-null}, \"b\":[\n${id|json-or-null},${a|json-or-null} ]}";
   for (const char* type : {"", "application/json", "application/x-ndjson"}) {
@@ -238,7 +238,7 @@ TEST(RecordMapper, JsonOrNullInsertsNullAndIsOtherwiseLikeJson) {
   EXPECT_THAT(FilledBody("[${absent|json-or-null}]", "", kOrder), HasSubstr("is missing"));
 }
 
-TEST(RecordMapper, TheErrorForANullFieldNamesJsonOrNullOnlyWhereItIsAllowed) {
+TEST(TaskTemplate, TheErrorForANullFieldNamesJsonOrNullOnlyWhereItIsAllowed) {
   for (const char* text : {R"({"a":${z|json}})", "[1, ${z}]"}) {
     EXPECT_THAT(FilledBody(text, "", kOrder),
                 testing::EndsWith("is null; to send null, write ${z|json-or-null}"));
@@ -248,7 +248,7 @@ TEST(RecordMapper, TheErrorForANullFieldNamesJsonOrNullOnlyWhereItIsAllowed) {
   }
 }
 
-TEST(RecordMapper, JsonOrNullIsRefusedUnlessItIsAValueInsideAJsonBody) {
+TEST(TaskTemplate, JsonOrNullIsRefusedUnlessItIsAValueInsideAJsonBody) {
   const std::string field = "${id|json-or-null}";
   for (const char* text : {"@", "@\n@", "[1]\n@", R"(["@"])", R"(["a:@,"])", "[-@]", "[@0]", "[@@]",
                            "{@:1}", "say [@]"}) {
@@ -266,46 +266,46 @@ TEST(RecordMapper, JsonOrNullIsRefusedUnlessItIsAValueInsideAJsonBody) {
   others[4].body_format = "raw";
   others[4].body_field = "id|json-or-null";
   for (const MappingOptions& options : others) {
-    EXPECT_THAT(RecordMapper::Make(options).status().ToString(), HasSubstr("is allowed only"));
+    EXPECT_THAT(TaskTemplate::Make(options).status().ToString(), HasSubstr("is allowed only"));
   }
 }
 
-TEST(RecordMapper, AMissingOrNullFieldIsNamedAndTheRecordIsNotShown) {
+TEST(TaskTemplate, AMissingOrNullFieldIsNamedAndTheRecordIsNotShown) {
   const Status missing = Map(To("http://h/${no.such}")).status();
   EXPECT_EQ(Message(missing), "the record's field \"no.such\" is missing");
   EXPECT_EQ(Message(Map(To("http://h/${z}")).status()), "the record's field \"z\" is null");
 }
 
-TEST(RecordMapper, TheNameOfAFieldMayHaveDotsAndSpaces) {
+TEST(TaskTemplate, TheNameOfAFieldMayHaveDotsAndSpaces) {
   const auto task = Map(To("http://h/${a.b}/${c.d}/${Order no.}"),
                         R"({"a.b":"1","c":{"d":"2"},"c.d":"x","Order no.":"3"})");
   EXPECT_EQ(task.value().http_request().url(), "http://h/1/2/3");
 }
 
-TEST(RecordMapper, AMistypedFieldGetsASuggestion) {
+TEST(TaskTemplate, AMistypedFieldGetsASuggestion) {
   for (const std::string name : {"EMAIL", "emial"}) {
     const Status status = Map(To("http://h/${" + name + "}"), R"({"email":"a"})").status();
     EXPECT_THAT(std::string(Message(status)), HasSubstr("is missing; did you mean email?"));
   }
 }
 
-TEST(RecordMapper, BadTemplatesAndUrlsAreRefusedBeforeAnyRecord) {
+TEST(TaskTemplate, BadTemplatesAndUrlsAreRefusedBeforeAnyRecord) {
   for (const char* url :
        {"ftp://h/", "http://", "http:///p", "http://:80/p", "http://user@/p", "h/p", "http://h/a b",
         "http://h/$x", "http://h/${a", "http://h/${}", "http://h/${a|upper}"}) {
-    const Status status = RecordMapper::Make(To(url)).status();
+    const Status status = TaskTemplate::Make(To(url)).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << url;
     EXPECT_THAT(std::string(Message(status)), HasSubstr("http.url")) << url;
   }
 }
 
-TEST(RecordMapper, AUrlFromAFieldIsCheckedForEachRecord) {
+TEST(TaskTemplate, AUrlFromAFieldIsCheckedForEachRecord) {
   EXPECT_FALSE(Map(To("${to}"), R"({"to":"javascript:x"})").ok());
   EXPECT_TRUE(Map(To("${to}")).ok());
 }
 
 // The service would refuse them only after later records were sent.
-TEST(RecordMapper, AUrlHasAtMost2083CharactersWhenEncoded) {
+TEST(TaskTemplate, AUrlHasAtMost2083CharactersWhenEncoded) {
   const auto refusal = [](const MappingOptions& options, const std::string& url) {
     const std::string record = fmt::format(R"({{"to":"{}"}})", url);
     return std::string(Message(Map(options, record).status()));
@@ -322,11 +322,11 @@ TEST(RecordMapper, AUrlHasAtMost2083CharactersWhenEncoded) {
                 HasSubstr("the limit is 2083"));
     MappingOptions fixed = options;
     fixed.url = begin + std::string(left - 5, 'x') + "é";
-    EXPECT_FALSE(RecordMapper::Make(fixed).ok());
+    EXPECT_FALSE(TaskTemplate::Make(fixed).ok());
   }
 }
 
-TEST(RecordMapper, HeadersStayBelow80KiB) {
+TEST(TaskTemplate, HeadersStayBelow80KiB) {
   MappingOptions options = To("http://h/");
   const auto map = [&options](std::size_t bytes) {
     return Map(options, fmt::format(R"({{"id":"{}"}})", std::string(bytes, 'x'))).status();
@@ -336,23 +336,23 @@ TEST(RecordMapper, HeadersStayBelow80KiB) {
   EXPECT_THAT(std::string(Message(map(80 * 1024 - 18))),
               HasSubstr("81920 bytes; they must have fewer than 81920"));
   options.headers = {{"X-A", std::string(80 * 1024 - 3, 'x')}};
-  EXPECT_FALSE(RecordMapper::Make(options).ok());
+  EXPECT_FALSE(TaskTemplate::Make(options).ok());
 }
 
-TEST(RecordMapper, MethodsWithoutABodySendNone) {
+TEST(TaskTemplate, MethodsWithoutABodySendNone) {
   MappingOptions options = To("http://h/");
   options.method = "GET";
   EXPECT_EQ(Map(options)->http_request().body(), "");
 }
 
-TEST(RecordMapper, ARawFieldIsTheBody) {
+TEST(TaskTemplate, ARawFieldIsTheBody) {
   MappingOptions options = To("http://h/");
   options.body_format = "raw";
   options.body_field = "id";
   EXPECT_EQ(Map(options)->http_request().body(), "o 1");
 }
 
-TEST(RecordMapper, TokensAreCarried) {
+TEST(TaskTemplate, TokensAreCarried) {
   MappingOptions options = To("http://h/");
   options.oidc_email = "a@b";
   options.oidc_audience = "aud";
@@ -360,7 +360,7 @@ TEST(RecordMapper, TokensAreCarried) {
   EXPECT_EQ(Map(options)->http_request().oidc_token().audience(), "aud");
 }
 
-TEST(RecordMapper, ARelativeUriIsEmptyOrBeginsWithASlash) {
+TEST(TaskTemplate, ARelativeUriIsEmptyOrBeginsWithASlash) {
   MappingOptions options = To("${at|raw}");
   options.is_app_engine = true;
   EXPECT_EQ(Map(options, R"({"at":""})")->app_engine_http_request().relative_uri(), "");
@@ -369,29 +369,29 @@ TEST(RecordMapper, ARelativeUriIsEmptyOrBeginsWithASlash) {
     EXPECT_FALSE(Map(options, bad).ok()) << bad;
   }
   options.url = "tasks/1";
-  EXPECT_THAT(std::string(Message(RecordMapper::Make(options).status())),
+  EXPECT_THAT(std::string(Message(TaskTemplate::Make(options).status())),
               HasSubstr("app-engine.relative-uri: the relative URI \"tasks/1\""));
 }
 
-TEST(RecordMapper, LiteralTextThatFailsEveryRecordIsAnErrorOfTheOptions) {
+TEST(TaskTemplate, LiteralTextThatFailsEveryRecordIsAnErrorOfTheOptions) {
   for (const char* url : {"shop.example/${id}", "http:///${id}", "http://h/a b/${id}", "${to}/ "}) {
-    EXPECT_FALSE(RecordMapper::Make(To(url)).ok()) << url;
+    EXPECT_FALSE(TaskTemplate::Make(To(url)).ok()) << url;
   }
   for (const char* url : {"${to}", "http${s}://h/", "https://${host}:${port}/%${code}"}) {
-    EXPECT_EQ(RecordMapper::Make(To(url)).status(), Status()) << url;
+    EXPECT_EQ(TaskTemplate::Make(To(url)).status(), Status()) << url;
   }
   MappingOptions relative = To("run/${id}");
   relative.is_app_engine = true;
-  EXPECT_FALSE(RecordMapper::Make(relative).ok());
+  EXPECT_FALSE(TaskTemplate::Make(relative).ok());
   MappingOptions header = To("http://h/");
   header.headers = {{"X-Id", "${id}"}, {"X-Token", "secret\n"}};
-  EXPECT_THAT(std::string(Message(RecordMapper::Make(header).status())), HasSubstr("X-Token"));
+  EXPECT_THAT(std::string(Message(TaskTemplate::Make(header).status())), HasSubstr("X-Token"));
   MappingOptions time = To("http://h/");
   time.schedule_time = "tomorrow";
-  EXPECT_THAT(std::string(Message(RecordMapper::Make(time).status())), HasSubstr("schedule-time"));
+  EXPECT_THAT(std::string(Message(TaskTemplate::Make(time).status())), HasSubstr("schedule-time"));
 }
 
-TEST(RecordMapper, AppEngineTargetsHaveRoutingOnlyWhenNamed) {
+TEST(TaskTemplate, AppEngineTargetsHaveRoutingOnlyWhenNamed) {
   MappingOptions options = To("/run/${id}");
   options.is_app_engine = true;
   EXPECT_FALSE(Map(options)->app_engine_http_request().has_app_engine_routing());
@@ -403,16 +403,16 @@ TEST(RecordMapper, AppEngineTargetsHaveRoutingOnlyWhenNamed) {
   EXPECT_FALSE(Map(options).ok());
 }
 
-TEST(RecordMapper, AHeaderWithALineBreakIsAFailureOfTheRecord) {
+TEST(TaskTemplate, AHeaderWithALineBreakIsAFailureOfTheRecord) {
   MappingOptions options = To("http://h/");
   options.headers = {{"X-Id", "${id}"}};
   EXPECT_FALSE(Map(options, R"({"id":"a\r\nX-Evil: 1"})").ok());
 }
 
-TEST(RecordMapper, AnEmptyKeyIsRefused) {
+TEST(TaskTemplate, AnEmptyKeyIsRefused) {
   MappingOptions options = To("http://h/");
   options.task_id = "${id}";
-  const auto mapper = RecordMapper::Make(options);
+  const auto mapper = TaskTemplate::Make(options);
   EXPECT_THAT(std::string(Message(mapper->ToKey(Parsed(R"({"id":""})")).status())),
               HasSubstr("empty key"));
 }
@@ -430,25 +430,25 @@ TEST(ParseRecord, OnlyOneJsonObjectIsARecord) {
   }
 }
 
-TEST(RecordMapper, ParsesFieldsOnlyForTemplatesThatUseThem) {
+TEST(TaskTemplate, ParsesFieldsOnlyForTemplatesThatUseThem) {
   MappingOptions options = To("http://h/");
-  EXPECT_FALSE(RecordMapper::Make(options)->wants_fields());
+  EXPECT_FALSE(TaskTemplate::Make(options)->wants_fields());
   options.headers = {{"X-Id", "id=${id}"}};
-  EXPECT_TRUE(RecordMapper::Make(options)->wants_fields());
+  EXPECT_TRUE(TaskTemplate::Make(options)->wants_fields());
   options.headers.clear();
   options.task_id = "${id}";
-  EXPECT_TRUE(RecordMapper::Make(options)->wants_fields());
+  EXPECT_TRUE(TaskTemplate::Make(options)->wants_fields());
   options.task_id.clear();
   options.body_format = "raw";
   options.body_field = "id";
-  EXPECT_TRUE(RecordMapper::Make(options)->wants_fields());
-  EXPECT_TRUE(RecordMapper::Make(To("http://h/${id}"))->wants_fields());
+  EXPECT_TRUE(TaskTemplate::Make(options)->wants_fields());
+  EXPECT_TRUE(TaskTemplate::Make(To("http://h/${id}"))->wants_fields());
 }
 
-TEST(RecordMapper, TemplatesCanUseTheFieldsOfAMessage) {
+TEST(TaskTemplate, TemplatesCanUseTheFieldsOfAMessage) {
   MappingOptions options = To("http://h/${@message.attributes.ce.type}/${@message.id}");
   options.headers = {{"X-Key", "${@message.ordering_key}"}, {"X-At", "${@message.publish_time}"}};
-  const auto mapper = RecordMapper::Make(options);
+  const auto mapper = TaskTemplate::Make(options);
   ASSERT_TRUE(mapper.ok()) << mapper.status();
   Record record{.text = R"({"id":"o1"})", .place = "s message 7"};
   record.message =

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sink_runner/run/host.h"
+#include "sink_runner/run/run_loop.h"
 
 #include <absl/cleanup/cleanup.h>
 
@@ -18,21 +18,21 @@ constexpr std::int64_t kBatchDivisor = 2;
 
 }  // namespace
 
-Host::Host(HostParts parts) : parts_(std::move(parts)), state_(parts_.sink->state()) {
+RunLoop::RunLoop(RunParts parts) : parts_(std::move(parts)), state_(parts_.sink->state()) {
   SLUICE_CHECK(parts_.source != nullptr && parts_.now != nullptr,
-               "a host needs a source and a clock");
+               "a loop needs a source and a clock");
 }
 
-Host::~Host() {
+RunLoop::~RunLoop() {
   if (commit_.valid()) commit_.wait();
 }
 
 template <typename Condition>
-void Host::PollUntil(const Condition& is_met) {
+void RunLoop::PollUntil(const Condition& is_met) {
   for (Poll(); !is_met(); Poll()) parts_.sink->WaitUntil(env::After(parts_.now(), kTick));
 }
 
-Status Host::Run() {
+Status RunLoop::Run() {
   if (const Status failure = RunToEnd(); !failure.ok()) {
     state_.End(Ending::kFailedRun, failure);
     PollUntil([this] { return state_.busy() == 0; });  // for the last dead letters
@@ -45,7 +45,7 @@ Status Host::Run() {
   return state_.error();
 }
 
-void Host::ReportUnfinishedPipe() {
+void RunLoop::ReportUnfinishedPipe() {
   const bool has_failed = !state_.error().ok();
   if (parts_.source->return_cost() != ReturnCost::kRecord || (has_failed && stats_.records == 0))
     return;
@@ -61,7 +61,7 @@ void Host::ReportUnfinishedPipe() {
                                             *place));
 }
 
-void Host::ReportUnfinishedFiles() {
+void RunLoop::ReportUnfinishedFiles() {
   if (!state_.has_tasks_to_repeat() || (stats_.has_reached_end && state_.error().ok())) return;
   const std::optional<std::string> first = state_.first_given_back();
   // A record whose create has failed in another way may have a task, whose response was lost.
@@ -83,7 +83,7 @@ void Host::ReportUnfinishedFiles() {
 
 /// None of its tasks exists. If it stayed in the checkpoint, a run with corrected options would
 /// send the same bytes again.
-Status Host::WithdrawRefusedBatch(const Status& refusal) {
+Status RunLoop::WithdrawRefusedBatch(const Status& refusal) {
   const Status saved = SaveWithoutBatch(position_before_commit_);
   return Status(
       refusal.code(),
@@ -95,7 +95,7 @@ Status Host::WithdrawRefusedBatch(const Status& refusal) {
 
 /// If the running commit has succeeded, saves a checkpoint without its batch. A much later start
 /// would otherwise create the tasks again, because the queue no longer keeps their names.
-void Host::SaveFinishedCommit() {
+void RunLoop::SaveFinishedCommit() {
   if (commit_.valid()) {
     if (!commit_.get().ok()) return;
     committing_.reset();
@@ -104,7 +104,7 @@ void Host::SaveFinishedCommit() {
   IgnoreError(SaveWithoutBatch(*saved_position_), "the run has ended with an error already");
 }
 
-Status Host::RunToEnd() {
+Status RunLoop::RunToEnd() {
   interval_began_ = parts_.now();
   state_.set_return_cost(parts_.source->return_cost());
   SLUICE_RETURN_IF_ERROR(Restore());
@@ -112,7 +112,7 @@ Status Host::RunToEnd() {
   return state_.phase() == Phase::kAbandoning ? state_.error() : Finish();
 }
 
-Status Host::Finish() {
+Status RunLoop::Finish() {
   parts_.source->Stop();
   SLUICE_RETURN_IF_ERROR(Checkpoint());
   while (commit_.valid()) SLUICE_RETURN_IF_ERROR(FinishCommit());
@@ -126,7 +126,7 @@ Status Host::Finish() {
   return closed;
 }
 
-Status Host::Restore() {
+Status RunLoop::Restore() {
   if (parts_.checkpoints == nullptr) return {};
   SLUICE_ASSIGN_OR_RETURN(const std::optional<struct Checkpoint> latest,
                           parts_.checkpoints->Latest());
@@ -146,7 +146,7 @@ Status Host::Restore() {
   return parts_.source->Seek(latest->source);
 }
 
-Status Host::ReadAll() {
+Status RunLoop::ReadAll() {
   using enum RecordSource::Outcome;
   const auto reads = [this] { return state_.phase() <= Phase::kDraining; };
   const auto has_room = [this] { return state_.has_room() && !parts_.sink->has_full_line(); };
@@ -170,7 +170,7 @@ Status Host::ReadAll() {
   return {};
 }
 
-RecordSource::Outcome Host::ReadOne(Duration timeout) {
+RecordSource::Outcome RunLoop::ReadOne(Duration timeout) {
   using enum RecordSource::Outcome;
   RecordSource& source = *parts_.source;
   Record record;
@@ -198,13 +198,13 @@ RecordSource::Outcome Host::ReadOne(Duration timeout) {
   return outcome.value_or(kEnd);
 }
 
-void Host::Poll() {
+void RunLoop::Poll() {
   parts_.sink->Poll();
   if (parts_.on_poll) parts_.on_poll();
   Review();
 }
 
-void Host::Review() {
+void RunLoop::Review() {
   if (is_stopping_.load(std::memory_order_relaxed)) state_.End(Ending::kStop);
   stats_.bad_records.store(state_.bad_records(), std::memory_order_relaxed);
   for (const SourcePosition& begin : state_.TakeGivenBack()) parts_.source->Return(begin);
@@ -224,7 +224,7 @@ void Host::Review() {
   }
 }
 
-Status Host::Ration() {
+Status RunLoop::Ration() {
   SLUICE_RETURN_IF_ERROR(Checkpoint());
   while (commit_.valid()) SLUICE_RETURN_IF_ERROR(FinishCommit());
   if (state_.has_task()) {
@@ -235,7 +235,7 @@ Status Host::Ration() {
   return {};
 }
 
-Status Host::MaybeCheckpoint(bool is_idle) {
+Status RunLoop::MaybeCheckpoint(bool is_idle) {
   SLUICE_RETURN_IF_ERROR(PollCommit());
   const BatchFill fill = parts_.sink->fill();
   const bool has_batches = fill.tasks_max > 0;
@@ -261,7 +261,7 @@ Status Host::MaybeCheckpoint(bool is_idle) {
   return Checkpoint();
 }
 
-Status Host::Checkpoint() {
+Status RunLoop::Checkpoint() {
   if (written_) SLUICE_RETURN_IF_ERROR(FinishCommit());
   PollUntil([this] { return state_.busy() == 0; });
   if (parts_.source->is_full()) state_.OnSourceFull();
@@ -290,7 +290,7 @@ Status Host::Checkpoint() {
   return {};
 }
 
-Status Host::SaveWithoutBatch(SourcePosition position) {
+Status RunLoop::SaveWithoutBatch(SourcePosition position) {
   SLUICE_RETURN_IF_ERROR(parts_.checkpoints->Save(
       {.id = next_id_, .job = parts_.job, .source = position, .state = {}}));
   OnPublished();
@@ -299,13 +299,13 @@ Status Host::SaveWithoutBatch(SourcePosition position) {
   return {};
 }
 
-void Host::OnPublished() {
+void RunLoop::OnPublished() {
   ++next_id_;
   ++stats_.checkpoints;
   stats_.last_checkpoint = parts_.now();
 }
 
-Status Host::Write(std::unique_ptr<Batch> batch, SourcePosition position) {
+Status RunLoop::Write(std::unique_ptr<Batch> batch, SourcePosition position) {
   struct Checkpoint checkpoint{
       .id = next_id_, .job = parts_.job, .source = position, .state = std::move(state_memory_)};
   SLUICE_RETURN_IF_ERROR(batch->Encode(&checkpoint.state));
@@ -316,7 +316,7 @@ Status Host::Write(std::unique_ptr<Batch> batch, SourcePosition position) {
   return {};
 }
 
-Status Host::CommitWritten() {
+Status RunLoop::CommitWritten() {
   SLUICE_RETURN_IF_ERROR(parts_.checkpoints->Publish());
   OnPublished();
   has_uncommitted_batch_ = true;
@@ -328,13 +328,13 @@ Status Host::CommitWritten() {
   return {};
 }
 
-Status Host::PollCommit() {
+Status RunLoop::PollCommit() {
   if (!commit_.valid()) return {};
   if (commit_.wait_for(std::chrono::seconds(0)) == std::future_status::timeout) return {};
   return FinishCommit();
 }
 
-Status Host::FinishCommit() {
+Status RunLoop::FinishCommit() {
   if (!commit_.valid()) return {};
   SLUICE_RETURN_IF_ERROR(commit_.get());
   ++stats_.commits;

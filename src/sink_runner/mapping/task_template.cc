@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sink_runner/mapping/record_mapper.h"
+#include "sink_runner/mapping/task_template.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
@@ -227,8 +227,8 @@ Status AddFormType(MappingOptions* options) {
   return {};
 }
 
-Status CheckPlacesOfNull(const std::vector<RecordMapper::NamedTemplate>& templates) {
-  for (const RecordMapper::NamedTemplate& each : templates) {
+Status CheckPlacesOfNull(const std::vector<TaskTemplate::NamedTemplate>& templates) {
+  for (const TaskTemplate::NamedTemplate& each : templates) {
     const std::optional<std::string_view> field = each.text->misplaced_null_field();
     if (!field) continue;
     return InvalidArgument(
@@ -341,8 +341,8 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
   return {};
 }
 
-StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
-  RecordMapper mapper(options);
+StatusOr<TaskTemplate> TaskTemplate::Make(const MappingOptions& options) {
+  TaskTemplate mapper(options);
   MappingOptions& own = mapper.options_;
   SLUICE_CHECK(google::cloud::tasks::v2::HttpMethod_Parse(own.method, &mapper.method_),
                "options check the method");
@@ -403,9 +403,9 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   return mapper;
 }
 
-StatusOr<RecordMapper> RecordMapper::MakeForTable(const MappingOptions& options,
+StatusOr<TaskTemplate> TaskTemplate::MakeForTable(const MappingOptions& options,
                                                   const std::vector<TableColumn>& columns) {
-  SLUICE_ASSIGN_OR_RETURN(RecordMapper mapper, Make(options));
+  SLUICE_ASSIGN_OR_RETURN(TaskTemplate mapper, Make(options));
   const auto type_of = [&columns](const TemplateText& text) {
     const TableColumn* const column = text.sole_encoding() == Encoding::kRaw
                                           ? FindColumn(columns, text.fields().front())
@@ -423,11 +423,11 @@ StatusOr<RecordMapper> RecordMapper::MakeForTable(const MappingOptions& options,
   return mapper;
 }
 
-std::vector<std::string_view> RecordMapper::key_fields() const {
+std::vector<std::string_view> TaskTemplate::key_fields() const {
   return task_id_ ? task_id_->fields() : std::vector<std::string_view>();
 }
 
-std::vector<RecordMapper::NamedTemplate> RecordMapper::templates() const {
+std::vector<TaskTemplate::NamedTemplate> TaskTemplate::templates() const {
   using Use = NamedTemplate::Use;
   std::vector<NamedTemplate> all;
   if (task_id_) all.push_back({"task-id", Use::kTaskId, &*task_id_});
@@ -446,7 +446,7 @@ std::vector<RecordMapper::NamedTemplate> RecordMapper::templates() const {
   return all;
 }
 
-std::vector<std::string_view> RecordMapper::fields() const {
+std::vector<std::string_view> TaskTemplate::fields() const {
   std::vector<std::string_view> names;
   for (const NamedTemplate& each : templates()) {
     std::ranges::copy(each.text->fields(), std::back_inserter(names));
@@ -454,7 +454,7 @@ std::vector<std::string_view> RecordMapper::fields() const {
   return names;
 }
 
-bool RecordMapper::HasUntypedJson(const Task& task) const {
+bool TaskTemplate::HasUntypedJson(const Task& task) const {
   if (has_content_type_) return false;
   const std::string& body =
       options_.is_app_engine ? task.app_engine_http_request().body() : task.http_request().body();
@@ -462,7 +462,7 @@ bool RecordMapper::HasUntypedJson(const Task& task) const {
   return begin != std::string::npos && (body[begin] == '{' || body[begin] == '[') && IsJson(body);
 }
 
-bool RecordMapper::IsUnknownSecretOfRecord(const sink::Failure& failure) const {
+bool TaskTemplate::IsUnknownSecretOfRecord(const sink::Failure& failure) const {
   const auto header = std::ranges::find_if(
       headers_, [](const Header& each) { return IsSameHeader(each.name, kSignHeader); });
   if (header == headers_.end() || !sink::IsUnknownSecret(failure)) return false;
@@ -473,11 +473,11 @@ bool RecordMapper::IsUnknownSecretOfRecord(const sink::Failure& failure) const {
       words, [&](std::string_view word) { return word.substr(0, word.find('/')) == unknown; });
 }
 
-bool RecordMapper::HasBody() const {
+bool TaskTemplate::HasBody() const {
   return options_.is_app_engine ? sink::TakesAppEngineBody(method_) : sink::TakesHttpBody(method_);
 }
 
-StatusOr<std::string> RecordMapper::Body(const ParsedRecord& record) const {
+StatusOr<std::string> TaskTemplate::Body(const ParsedRecord& record) const {
   if (options_.body_format == "record") return record.record.text;
   if (options_.body_format == "form-urlencoded") return FormBody(record.record.text);
   StatusOr<std::string> body = body_.Fill(record.fields);
@@ -486,7 +486,7 @@ StatusOr<std::string> RecordMapper::Body(const ParsedRecord& record) const {
 }
 
 template <typename Headers>
-Status RecordMapper::FillHeaders(const ParsedRecord& record, Headers* out) const {
+Status TaskTemplate::FillHeaders(const ParsedRecord& record, Headers* out) const {
   std::size_t bytes = 0;
   for (const Header& header : headers_) {
     SLUICE_ASSIGN_OR_RETURN(const std::string value, header.value.Fill(record.fields));
@@ -497,7 +497,7 @@ Status RecordMapper::FillHeaders(const ParsedRecord& record, Headers* out) const
   return CheckHeaderBytes(bytes);
 }
 
-Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {
+Status TaskTemplate::FillHttp(const ParsedRecord& record, Task* task) const {
   auto* request = task->mutable_http_request();
   SLUICE_ASSIGN_OR_RETURN(*request->mutable_url(), FillUrl(url_, record.fields));
   SLUICE_RETURN_IF_ERROR(CheckUrl(request->url()));
@@ -516,7 +516,7 @@ Status RecordMapper::FillHttp(const ParsedRecord& record, Task* task) const {
   return {};
 }
 
-Status RecordMapper::FillAppEngine(const ParsedRecord& record, Task* task) const {
+Status TaskTemplate::FillAppEngine(const ParsedRecord& record, Task* task) const {
   auto* request = task->mutable_app_engine_http_request();
   SLUICE_ASSIGN_OR_RETURN(*request->mutable_relative_uri(), FillUrl(url_, record.fields));
   SLUICE_RETURN_IF_ERROR(CheckUrlText("app-engine.relative-uri", request->relative_uri()));
@@ -537,7 +537,7 @@ Status RecordMapper::FillAppEngine(const ParsedRecord& record, Task* task) const
   return {};
 }
 
-StatusOr<RecordMapper::Task> RecordMapper::ToTask(const ParsedRecord& record) const {
+StatusOr<TaskTemplate::Task> TaskTemplate::ToTask(const ParsedRecord& record) const {
   Task task;
   SLUICE_RETURN_IF_ERROR(options_.is_app_engine ? FillAppEngine(record, &task)
                                                 : FillHttp(record, &task));
@@ -558,7 +558,7 @@ StatusOr<RecordMapper::Task> RecordMapper::ToTask(const ParsedRecord& record) co
   return task;
 }
 
-StatusOr<std::string> RecordMapper::ToKey(const ParsedRecord& record) const {
+StatusOr<std::string> TaskTemplate::ToKey(const ParsedRecord& record) const {
   SLUICE_CHECK(task_id_.has_value(), "a key needs the option task-id");
   std::vector<TemplateText::Insertion> fields;
   SLUICE_ASSIGN_OR_RETURN(std::string key, task_id_->Fill(record.fields, &fields));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Runs the host with a fake sink that can crash at each of its calls, and checks how many tasks
+// Runs the loop with a fake sink that can crash at each of its calls, and checks how many tasks
 // each record became.
 
-#include "sink_runner/run/host.h"
+#include "sink_runner/run/run_loop.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,16 +16,17 @@
 
 #include "env/sim/file_system.h"
 #include "sink_runner/sources/file_source.h"
-#include "sink_runner/testing/host_fakes.h"
 #include "sink_runner/testing/packed_text.h"
+#include "sink_runner/testing/run_fakes.h"
 
 namespace sluice::sink_runner {
 namespace {
 
-class HostTest : public testing::Test {
+class RunLoopTest : public testing::Test {
  protected:
-  HostTest() : path_(testing::TempDir() + "/host_test_" + std::to_string(getpid()) + ".ndjson") {}
-  ~HostTest() override { std::filesystem::remove(path_); }
+  RunLoopTest()
+      : path_(testing::TempDir() + "/host_test_" + std::to_string(getpid()) + ".ndjson") {}
+  ~RunLoopTest() override { std::filesystem::remove(path_); }
 
   void WriteInput(int lines) {
     std::ofstream out(path_);
@@ -54,17 +55,17 @@ class HostTest : public testing::Test {
     SLUICE_RETURN_IF_ERROR(store.status());
     Status status;
     {
-      Host host({.source = source,
-                 .sink = &sink,
-                 .checkpoints = &*store,
-                 .job = job,
-                 .interval = interval_,
-                 .now = [this] { return now_ += std::chrono::milliseconds(1); },
-                 .on_poll = nullptr});
-      status = host.Run();
-      checkpoints_ = host.stats().checkpoints;
-      early_ = host.stats().early_checkpoints;
-      duplicates_ = host.stats().duplicates;
+      RunLoop loop({.source = source,
+                    .sink = &sink,
+                    .checkpoints = &*store,
+                    .job = job,
+                    .interval = interval_,
+                    .now = [this] { return now_ += std::chrono::milliseconds(1); },
+                    .on_poll = nullptr});
+      status = loop.Run();
+      checkpoints_ = loop.stats().checkpoints;
+      early_ = loop.stats().early_checkpoints;
+      duplicates_ = loop.stats().duplicates;
     }
     most_staged_ = sink.most_staged;
     return status;
@@ -127,7 +128,7 @@ class HostTest : public testing::Test {
   Subscription subscription_;
 };
 
-TEST_F(HostTest, ProcessesLargeInputWithinTheBatchLimits) {
+TEST_F(RunLoopTest, ProcessesLargeInputWithinTheBatchLimits) {
   WriteInput(500);
   interval_ = std::chrono::hours(1);
   ASSERT_TRUE(RunProcess(-1).ok());
@@ -136,7 +137,7 @@ TEST_F(HostTest, ProcessesLargeInputWithinTheBatchLimits) {
   EXPECT_GT(early_, 0);
 }
 
-TEST_F(HostTest, ASaveThatOutlastsTheIntervalLeavesTimeToReadRecords) {
+TEST_F(RunLoopTest, ASaveThatOutlastsTheIntervalLeavesTimeToReadRecords) {
   WriteInput(2000);
   tasks_max_ = 1'000'000;
   is_eager_ = true;  // a commit on another thread would also leave time to read
@@ -149,7 +150,7 @@ TEST_F(HostTest, ASaveThatOutlastsTheIntervalLeavesTimeToReadRecords) {
   EXPECT_LE(checkpoints_, 5);
 }
 
-TEST_F(HostTest, AFinishedRunLeavesOneCheckpointWithoutRequests) {
+TEST_F(RunLoopTest, AFinishedRunLeavesOneCheckpointWithoutRequests) {
   WriteInput(3);
   ASSERT_TRUE(RunProcess(-1).ok());
   EXPECT_EQ(files_.List("/checkpoints")->size(), 2) << "the checkpoint and the lock";
@@ -160,7 +161,7 @@ TEST_F(HostTest, AFinishedRunLeavesOneCheckpointWithoutRequests) {
   EXPECT_EQ((*CheckpointStore::Open(files_, "/checkpoints")->Latest())->state, "");
 }
 
-TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
+TEST_F(RunLoopTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
   WriteInput(100);
   interval_ = std::chrono::hours(1);
   service_.Hold(true);
@@ -179,7 +180,7 @@ TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
   EXPECT_LE(most_staged_, tasks_max_);
 }
 
-TEST_F(HostTest, AFinishedInputCreatesNothingWhenStartedAgain) {
+TEST_F(RunLoopTest, AFinishedInputCreatesNothingWhenStartedAgain) {
   WriteInput(20);
   ASSERT_TRUE(RunProcess(-1).ok());
   const auto before = service_.tasks();
@@ -188,7 +189,7 @@ TEST_F(HostTest, AFinishedInputCreatesNothingWhenStartedAgain) {
   EXPECT_EQ(checkpoints_, 0) << "nothing has changed";
 }
 
-TEST_F(HostTest, RecordsReadBeforeASourceFailureBecomeTasks) {
+TEST_F(RunLoopTest, RecordsReadBeforeASourceFailureBecomeTasks) {
   WriteInput(20);
   const std::string next = path_ + ".next";
   std::filesystem::create_directory(next);  // detected only when it is read
@@ -206,14 +207,14 @@ TEST_F(HostTest, RecordsReadBeforeASourceFailureBecomeTasks) {
   EXPECT_EQ(service_.creates(), 21) << "nothing was read again";
 }
 
-TEST_F(HostTest, ASourceFailureBeforeTheFirstRecordLeavesNoCheckpoint) {
+TEST_F(RunLoopTest, ASourceFailureBeforeTheFirstRecordLeavesNoCheckpoint) {
   const auto source = *FileSource::Make({path_ + ".mistyped"});
   EXPECT_TRUE(absl::IsNotFound(RunProcess(-1, "mistyped", source.get(), &names_)));
   WriteInput(3);
   EXPECT_TRUE(RunProcess(-1, "job").ok());
 }
 
-TEST_F(HostTest, ARestoredBatchIsCommittedOnceEvenIfTheSourceFails) {
+TEST_F(RunLoopTest, ARestoredBatchIsCommittedOnceEvenIfTheSourceFails) {
   WriteInput(3);
   tasks_max_ = 64;                              // one batch
   EXPECT_TRUE(absl::IsAborted(RunProcess(5)));  // three writes, flush, take; the commit dies
@@ -226,13 +227,13 @@ TEST_F(HostTest, ARestoredBatchIsCommittedOnceEvenIfTheSourceFails) {
   EXPECT_EQ(service_.creates(), creates);
 }
 
-TEST_F(HostTest, ACrashAtAnyStepGivesExactlyOneTaskForEachRecord) {
+TEST_F(RunLoopTest, ACrashAtAnyStepGivesExactlyOneTaskForEachRecord) {
   WriteInput(30);
   CrashAtEachStep(30);
 }
 
 // Positions refer to the decoded text.
-TEST_F(HostTest, ACrashAtAnyStepGivesExactlyOneTaskForCompressedFilesAndArrays) {
+TEST_F(RunLoopTest, ACrashAtAnyStepGivesExactlyOneTaskForCompressedFilesAndArrays) {
   std::string lines;
   for (int i = 0; i < 12; ++i) lines += fmt::format("{{\"n\":{}}}\n", i);
   std::string array = "[" + lines + "]";
@@ -243,7 +244,7 @@ TEST_F(HostTest, ACrashAtAnyStepGivesExactlyOneTaskForCompressedFilesAndArrays) 
   }
 }
 
-TEST_F(HostTest, ACrashAtAnyStepLosesNoMessage) {
+TEST_F(RunLoopTest, ACrashAtAnyStepLosesNoMessage) {
   int crashes = 0;
   for (int calls = 0;; ++calls) {
     service_.ClearTasks();
@@ -262,7 +263,7 @@ TEST_F(HostTest, ACrashAtAnyStepLosesNoMessage) {
   EXPECT_GT(crashes, 30);
 }
 
-TEST_F(HostTest, RecognizesALateRedeliveryAfterALostAcknowledgement) {
+TEST_F(RunLoopTest, RecognizesALateRedeliveryAfterALostAcknowledgement) {
   subscription_ = {.messages = 20, .acknowledged = {}, .loses_acknowledgements = true};
   ASSERT_TRUE(RunSubscription(-1).ok());
   ExpectEachOnce(20);
@@ -274,7 +275,7 @@ TEST_F(HostTest, RecognizesALateRedeliveryAfterALostAcknowledgement) {
   EXPECT_EQ(subscription_.acknowledged.size(), 20);
 }
 
-TEST_F(HostTest, AnInvalidRecordEndsTheRunAfterTheTasksBeforeIt) {
+TEST_F(RunLoopTest, AnInvalidRecordEndsTheRunAfterTheTasksBeforeIt) {
   const auto write = [this](std::string_view seventh) {
     std::ofstream out(path_);
     for (int i = 0; i < 12; ++i) out << (i == 6 ? seventh : fmt::format("{{\"n\":{}}}", i)) << '\n';
@@ -289,7 +290,7 @@ TEST_F(HostTest, AnInvalidRecordEndsTheRunAfterTheTasksBeforeIt) {
   ExpectEachOnce(12);
 }
 
-TEST_F(HostTest, OnlyAnInvalidMessageIsReturned) {
+TEST_F(RunLoopTest, OnlyAnInvalidMessageIsReturned) {
   subscription_ = {.messages = 12, .acknowledged = {}, .bad = 6};
   for (int life = 0; life < 3; ++life) {
     EXPECT_TRUE(absl::IsInvalidArgument(RunSubscription(-1)));
@@ -300,7 +301,7 @@ TEST_F(HostTest, OnlyAnInvalidMessageIsReturned) {
   ExpectEachOnce(11);
 }
 
-TEST_F(HostTest, OnlyAMessageWithARefusedTaskIsReturned) {
+TEST_F(RunLoopTest, OnlyAMessageWithARefusedTaskIsReturned) {
   refuses_late_ = true;
   interval_ = std::chrono::hours(1);
   subscription_ = {.messages = 12, .acknowledged = {}, .bad = 6};
@@ -312,7 +313,7 @@ TEST_F(HostTest, OnlyAMessageWithARefusedTaskIsReturned) {
   EXPECT_EQ(service_.creates(), 11);
 }
 
-TEST_F(HostTest, AFileIsReadAgainFromARefusedRecord) {
+TEST_F(RunLoopTest, AFileIsReadAgainFromARefusedRecord) {
   refuses_late_ = true;
   const auto write = [this](std::string_view third) {
     std::ofstream(path_) << "{\"n\":0}\n{\"n\":1}\n" << third << "\n{\"n\":3}\n";
@@ -328,7 +329,7 @@ TEST_F(HostTest, AFileIsReadAgainFromARefusedRecord) {
   EXPECT_EQ(counts.at("{\"n\":3}"), 2);
 }
 
-TEST_F(HostTest, TheCheckpointOfAnotherJobIsRefused) {
+TEST_F(RunLoopTest, TheCheckpointOfAnotherJobIsRefused) {
   WriteInput(3);
   ASSERT_TRUE(RunProcess(-1, "job").ok());
   const Status status = RunProcess(-1, "other job");
@@ -336,13 +337,13 @@ TEST_F(HostTest, TheCheckpointOfAnotherJobIsRefused) {
   EXPECT_THAT(std::string(Message(status)), testing::HasSubstr("belongs to another run"));
 }
 
-TEST_F(HostTest, AFailedCommitEndsTheRun) {
+TEST_F(RunLoopTest, AFailedCommitEndsTheRun) {
   WriteInput(3);
   const Status status = RunProcess(5);  // three writes, flush, take; the commit dies
   EXPECT_TRUE(absl::IsAborted(status));
 }
 
-TEST_F(HostTest, ARefusedBatchIsWithdrawnAndItsRecordsAreReadAgain) {
+TEST_F(RunLoopTest, ARefusedBatchIsWithdrawnAndItsRecordsAreReadAgain) {
   WriteInput(3);
   refuses_batches_ = true;
   EXPECT_THAT(std::string(Message(RunProcess(-1, "mistyped"))),
@@ -360,7 +361,7 @@ TEST_F(HostTest, ARefusedBatchIsWithdrawnAndItsRecordsAreReadAgain) {
   ExpectEachOnce(6);
 }
 
-TEST_F(HostTest, ARestoredBatchIsNeverWithdrawnBecauseSomeOfItsTasksMayExist) {
+TEST_F(RunLoopTest, ARestoredBatchIsNeverWithdrawnBecauseSomeOfItsTasksMayExist) {
   WriteInput(3);
   tasks_max_ = 64;                              // one batch
   EXPECT_TRUE(absl::IsAborted(RunProcess(6)));  // the commit dies after one task
@@ -373,7 +374,7 @@ TEST_F(HostTest, ARestoredBatchIsNeverWithdrawnBecauseSomeOfItsTasksMayExist) {
   ExpectEachOnce(3);
 }
 
-TEST_F(HostTest, ADamagedCheckpointEndsTheRunBeforeAnyRecordIsRead) {
+TEST_F(RunLoopTest, ADamagedCheckpointEndsTheRunBeforeAnyRecordIsRead) {
   WriteInput(3);
   ASSERT_TRUE(RunProcess(-1).ok());
   ASSERT_TRUE(
@@ -382,7 +383,7 @@ TEST_F(HostTest, ADamagedCheckpointEndsTheRunBeforeAnyRecordIsRead) {
   EXPECT_EQ(service_.creates(), 3);
 }
 
-TEST_F(HostTest, ARunThatFailsDropsItsCommittedBatchButSkipsNoLaterRecord) {
+TEST_F(RunLoopTest, ARunThatFailsDropsItsCommittedBatchButSkipsNoLaterRecord) {
   tasks_max_ = 64;  // the first batch has four tasks
   interval_ = std::chrono::hours(1);
   WriteInput(5);

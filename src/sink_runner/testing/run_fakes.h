@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// For tests of the host: a fake service, a sink that can crash at each call, and a subscription.
+// For tests of the loop: a fake service, a sink that can crash at each call, and a subscription.
 
 #include <gtest/gtest.h>
 

@@ -42,16 +42,16 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed);
 [[nodiscard]] std::string MediaTypeOf(const MappingOptions& options);
 
 /// Builds tasks and their keys from records.
-class RecordMapper {
+class TaskTemplate {
  public:
   using Task = google::cloud::tasks::v2::Task;
 
   /// Errors: INVALID_ARGUMENT with the name of the invalid option.
-  static StatusOr<RecordMapper> Make(const MappingOptions& options);
+  static StatusOr<TaskTemplate> Make(const MappingOptions& options);
 
   /// For the rows of a table with these columns. A raw body from `bytea` is its bytes, a schedule
   /// time without a zone is UTC, and a null one means now.
-  static StatusOr<RecordMapper> MakeForTable(const MappingOptions& options,
+  static StatusOr<TaskTemplate> MakeForTable(const MappingOptions& options,
                                              const std::vector<TableColumn>& columns);
 
   [[nodiscard]] StatusOr<Task> ToTask(const ParsedRecord& record) const;
@@ -91,7 +91,7 @@ class RecordMapper {
     std::string name;
     TemplateText value;
   };
-  explicit RecordMapper(MappingOptions options) : options_(std::move(options)) {}
+  explicit TaskTemplate(MappingOptions options) : options_(std::move(options)) {}
 
   [[nodiscard]] StatusOr<std::string> Body(const ParsedRecord& record) const;
   Status FillHttp(const ParsedRecord& record, Task* task) const;
