@@ -19,7 +19,7 @@
 #include "base/text.h"
 #include "base/text_encoding.h"
 #include "config/config.h"
-#include "front/json/testing.h"
+#include "front/json/testing/comparison.h"
 #include "front/pubsub/rest.h"
 #include "front/pubsub/testing/message_engine.h"
 #include "front/pubsub/testing/pubsub_fixture.h"

@@ -7,7 +7,7 @@
 #include <latch>
 #include <thread>
 
-#include "shards/testing.h"
+#include "shards/testing/shard_lists.h"
 
 namespace sluice::shards {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "shards/testing.h"
+#include "shards/testing/shard_lists.h"
 
 namespace sluice::shards::routing_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "shards/testing.h"
+#include "shards/testing/shard_lists.h"
 
 namespace sluice::shards {
 namespace {

@@ -10,7 +10,7 @@
 #include <random>
 
 #include "base/testing/rounds.h"
-#include "shards/testing.h"
+#include "shards/testing/shard_lists.h"
 
 namespace sluice::shards {
 namespace {

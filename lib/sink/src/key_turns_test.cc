@@ -18,7 +18,7 @@
 #include "observed_creator.h"
 #include "sluice/sink/order_key.h"
 #include "sluice/sink/staged/committable_collector.h"
-#include "staged/testing.h"
+#include "testing/staged_harness.h"
 #include "testing/writer_harness.h"
 
 namespace sluice::sink::key_turns_test {

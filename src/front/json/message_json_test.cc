@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "front/json/json_reader.h"
-#include "front/json/testing.h"
+#include "front/json/testing/comparison.h"
 #include "front/json/testing/random_message.h"
 #include "google/cloud/location/locations.pb.h"
 #include "google/cloud/tasks/v2/cloudtasks.pb.h"

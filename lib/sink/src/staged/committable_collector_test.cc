@@ -10,7 +10,7 @@
 #include "base/crc32c.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/staged_writer.h"
-#include "staged/testing.h"
+#include "testing/staged_harness.h"
 
 namespace sluice::sink {
 namespace {

@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "sluice/sink/staged/staged_committer.h"
-#include "staged/testing.h"
+#include "testing/staged_harness.h"
 
 namespace sluice::sink {
 namespace {

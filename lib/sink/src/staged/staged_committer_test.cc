@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "sluice/sink/staged/envelope_codec.h"
-#include "staged/testing.h"
+#include "testing/staged_harness.h"
 
 namespace sluice::sink::staged_committer_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "sluice/sink/staged/envelope_codec.h"
-#include "staged/testing.h"
+#include "testing/staged_harness.h"
 
 namespace sluice::sink::staged_writer_test {
 namespace {
