@@ -73,7 +73,7 @@ TEST_F(PublisherTest, TheDestructorWarnsOfUnconfirmedMessagesUnlessCloseHasFaile
 }
 
 /// Publishes eight messages with each form of options, and counts those that succeed.
-internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& published) {
+env::internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& published) {
   const std::string text = "text";
   const PublishOptions named = {.key = key, .headers = {{"a", "1"}}};
   pubsub::PubsubMessage message;

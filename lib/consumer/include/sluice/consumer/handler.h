@@ -301,7 +301,7 @@ class TypedHandler final : public AnyHandler {
 
   /// Runs a coroutine handler and finishes the call. `input` is passed by value so that it lives as
   /// long as the task.
-  static Detached Await(const F& function, Call& call, Input input) {
+  static env::internal::Detached Await(const F& function, Call& call, Input input) {
     std::exception_ptr exception;
     try {
       auto task = Invoke(function, call, input);
