@@ -16,7 +16,7 @@ add_custom_command(
 sluice_library(sluice_admin
   SOURCES "${openapi}"
     audit.cc delivery_guard.cc handlers.cc hidden_credentials.cc http_api.cc issuer_api.cc job_handlers.cc json_response.cc routes.cc
-    scrape.cc submit_all.cc virtual_time.cc whoami.cc
+    scrape.cc steps.cc submit_all.cc virtual_time.cc whoami.cc
     bulk/failed_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc
     cluster/cluster_api.cc cluster/cluster_recovery.cc
     dead_letters/dead_letter_groups.cc dead_letters/dead_letter_request.cc dead_letters/dead_letter_scan.cc
@@ -41,6 +41,8 @@ sluice_library(sluice_admin
   DEPS sluice_journal
     sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front
     sluice_front_services sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
+# In a unity build, g++ takes our sources for headers, and warns of each coroutine whose variables have file-local types.
+target_compile_options(sluice_admin PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 
 sluice_test(admin_test
   SOURCES

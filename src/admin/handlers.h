@@ -26,7 +26,7 @@
 #include "admin/idle/time_runs.h"
 #include "admin/json_response.h"
 #include "admin/overview/overview.h"
-#include "admin/submit_all.h"
+#include "admin/steps.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/signing_secrets.h"
 #include "engine/engine.h"
@@ -165,8 +165,12 @@ Response AddFault(Context& api, const Request& request);
 Response RemoveFault(Context& api, const Request& request);
 Response RemoveAllFaults(Context& api, const Request& request);
 
-/// A handler that calls `respond` exactly once, possibly after it has returned. The request is
-/// valid only until the handler returns.
+/// A handler that submits commands to the engine. It is a coroutine (steps.h), and the request is
+/// valid until it has ended.
+using Stepped = AsyncResponse (*)(Context&, const Request&, Steps&);
+
+/// A handler that calls `respond` exactly once, possibly after it has returned, because it waits
+/// for a timer, a thread or another node. The request is valid only until the handler returns.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);

@@ -98,6 +98,13 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
         return std::invoke(*waiting, shards, request, std::move(responder));
       }
     }
+    if (const auto* stepped = std::get_if<handlers::Stepped>(&match.route->handler)) {
+      const auto start = [&](const Respond& respond) {
+        Steps::Start(*context_.parts.engine, *context_.parts.worker,
+                     std::bind_front(*stepped, std::ref(context_), std::move(request)), respond);
+      };
+      return Defer(start, /*is_exempt=*/false, std::move(responder));
+    }
     if (const auto* deferred = std::get_if<handlers::Deferred>(&match.route->handler)) {
       // A node that is stalled or without its lease reports metrics without the engine, however
       // many requests wait.

@@ -21,7 +21,7 @@
 namespace sluice::admin {
 
 /// The maximum number of requests that may wait for their response at once. It applies to handlers
-/// that respond asynchronously (handlers::Deferred).
+/// that respond asynchronously (handlers::Stepped and handlers::Deferred).
 inline constexpr int kAdminRequestsOpenMax = 64;
 
 class HttpApi final : public net::HttpHandler {

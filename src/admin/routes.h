@@ -37,8 +37,9 @@ struct Route {
 
   access::RouteRule rule;
   /// Without a handler, HttpApi responds with 404.
-  std::variant<std::monostate, handlers::Immediate, handlers::Deferred, handlers::Waiting> handler =
-      {};
+  std::variant<std::monostate, handlers::Immediate, handlers::Stepped, handlers::Deferred,
+               handlers::Waiting>
+      handler = {};
   int flags = kNone;
   /// If this is set and the server is a shard, a client's request goes to this function instead of
   /// `handler`. The function sends the request to the shards, where `handler` responds to it.
