@@ -3,7 +3,7 @@
 // An action on a key changes its record, and then goes through the phases that it needs, one
 // bounded step at a time. Every step can be repeated, so an interrupted action is simply run again.
 
-#include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -89,205 +89,181 @@ std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
   return notes;
 }
 
-/// A running call. Its callbacks keep it alive.
-class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
- public:
-  RunningKeyAction(const Context& api, KeyActionRequest request, Respond respond)
-      : api_(api),
-        request_(std::move(request)),
-        phases_(NeededPhases(request_)),
-        progress_(request_.progress.value_or(KeyProgress{.began = api.parts.engine->now()})),
-        respond_(std::move(respond)) {}
+bool IsErasure(const KeyActionRequest& request) { return request.action == KeyAction::kErase; }
 
-  void Begin() {
-    if (request_.progress) return Step();
-    Submit(engine::UpdateKey{request_.name, request_.patch}, &RunningKeyAction::OnUpdated);
-  }
+/// Where a phase continues. It is unset once the phase is complete.
+using NextCursor = std::optional<KeyCursor>;
 
- private:
-  [[nodiscard]] bool is_erasure() const { return request_.action == KeyAction::kErase; }
+/// Returns the position within the current phase, or `start` if the phase has just begun.
+template <typename Cursor>
+Cursor CursorOr(const KeyProgress& progress, Cursor start) {
+  return progress.after ? std::get<Cursor>(*progress.after) : start;
+}
 
-  /// Returns the position within the current phase, or `start` if the phase has just begun.
-  template <typename Cursor>
-  [[nodiscard]] Cursor CursorOr(Cursor start) const {
-    return progress_.after ? std::get<Cursor>(*progress_.after) : start;
-  }
-
-  void OnUpdated(const core::KeyUpdate& update) {
-    result_.notes = NotesOnUpdate(request_, update);
-    if (update.is_known || is_erasure()) return BeginPhases(update);
+/// Changes the key's record, and adds the notes on that to `result`.
+AsyncOr<core::KeyUpdate> UpdateKeyRecord(Steps& steps, const KeyActionRequest& request,
+                                         responses::KeyChanged& result) {
+  const auto& [queue, key] = request.name;
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      core::KeyUpdate update,
+      co_await steps.Run<core::KeyUpdate>(engine::UpdateKey{request.name, request.patch}));
+  result.notes = NotesOnUpdate(request, update);
+  if (IsErasure(request)) {
+    result.notes.emplace_back(
+        "the erased bytes leave the disk in the background, within a day; a backup that begins "
+        "before then may still contain them");
+    if (auto note = NoteOnResults(queue, update.queue_targets))
+      result.notes.push_back(*std::move(note));
+  } else if (!update.is_known) {
     // A healthy key has no tasks or record either, so only the history tells it from a typo.
-    const auto self = shared_from_this();
-    SubmitOne<core::KeyPage>(
-        api_, engine::ListKeys{request_.name.queue, {.key = request_.name.key, .count_max = 1}, 0},
-        std::bind_front(&RunningKeyAction::Finish, self),
-        [self, update](const core::KeyPage& page) {
-          if (page.keys.empty() || !page.keys.front().health.last_success) self->NoteUnknownKey();
-          self->BeginPhases(update);
-        });
-  }
-
-  void NoteUnknownKey() {
-    result_.notes.insert(result_.notes.begin(),
-                         fmt::format("the key \"{}\" had no tasks, dead letters, settings or "
-                                     "recorded deliveries, so it is idle or misspelt",
-                                     request_.name.key));
-  }
-
-  void BeginPhases(const core::KeyUpdate& update) {
-    if (is_erasure()) {
-      result_.notes.emplace_back(
-          "the erased bytes leave the disk in the background, within a day; a backup that begins "
-          "before then may still contain them");
-      if (auto note = NoteOnResults(request_.name.queue, update.queue_targets))
-        result_.notes.push_back(*std::move(note));
+    const engine::ListKeys list{queue, {.key = key, .count_max = 1}, 0};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<core::KeyPage>(list));
+    if (page.keys.empty() || !page.keys.front().health.last_success) {
+      result.notes.insert(result.notes.begin(),
+                          fmt::format("the key \"{}\" had no tasks, dead letters, settings or "
+                                      "recorded deliveries, so it is idle or misspelt",
+                                      key));
     }
+  }
+  co_return update;
+}
+
+AsyncOr<NextCursor> StepOverTasks(Steps& steps, const KeyActionRequest& request,
+                                  const KeyProgress& progress, bool are_unattributed,
+                                  responses::KeyChanged& result) {
+  const engine::ScanKey scan{request.name, are_unattributed,
+                             CursorOr(progress, core::ScheduleKey{absl::InfinitePast(), 0}),
+                             kRowsPerKeyStep};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::SchedulePage>(scan));
+  using Action = core::KeyTaskChange::Action;
+  core::KeyTaskChange change{.action = IsErasure(request) ? Action::kErase : Action::kRetry,
+                             .failed_by = progress.began};
+  for (const core::ScheduleKey& entry : page.entries) {
+    // The entries of an ordered key have no time.
+    const bool is_due = entry.time > absl::UnixEpoch() && entry.time <= progress.began;
+    const bool is_new = progress.sequence_end != 0 && entry.sequence >= progress.sequence_end;
+    if (IsErasure(request) || are_unattributed || !(is_due || is_new))
+      change.sequences.push_back(entry.sequence);
+  }
+  if (!change.sequences.empty()) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto tasks,
+                               co_await steps.Run<core::KeyTasksChanged>(
+                                   engine::ChangeKeyTasks{request.name, std::move(change)}));
+    (IsErasure(request) ? result.erased_tasks : result.made_due) += tasks.changed;
+    result.unattributed += tasks.unattributed;
+  }
+  co_return page.is_complete ? NextCursor() : page.entries.back();
+}
+
+engine::Command DeadLetterCommand(const KeyActionRequest& request, const KeyProgress& progress) {
+  core::DeadLetterSelection selection{.count_max = kRowsPerKeyStep, .key = request.name.key};
+  if (progress.after) selection.after = std::get<core::DeadLetterCursor>(*progress.after);
+  selection.keeps_names = IsErasure(request);
+  if (IsErasure(request))
+    return engine::DeleteDeadLetters{request.name.queue, std::move(selection)};
+  selection.sequence_before = progress.sequence_end;
+  return engine::RedriveDeadLetters{request.name.queue, std::move(selection)};
+}
+
+AsyncOr<NextCursor> StepOverDeadLetters(Steps& steps, const KeyActionRequest& request,
+                                        KeyProgress& progress, responses::KeyChanged& result) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto step, co_await steps.Run<core::DeadLetterStep>(
+                                                  DeadLetterCommand(request, progress)));
+  if (progress.sequence_end == 0) progress.sequence_end = step.sequence_end;
+  result.erased_dead_letters += step.deleted.size();
+  result.redriven += step.sent.size();
+  result.name_taken += step.taken.size();
+  result.already_replayed += step.copied.size();
+  co_return NextCursor(step.next);
+}
+
+AsyncOr<NextCursor> StepOverHistory(Steps& steps, const KeyActionRequest& request,
+                                    const KeyProgress& progress, responses::KeyChanged& result) {
+  const engine::ReadHistory read{
+      {.queues = {request.name.queue},
+       .key = request.name.key,
+       .first = CursorOr(progress, HistoryCursor{engine::kHistoryNumberMax}).next,
+       .count_max = 4 * kRowsPerKeyStep,
+       .erases = IsErasure(request),
+       .notes_copies = !IsErasure(request)}};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::HistoryPage>(read));
+  if (IsErasure(request)) result.erased_history += page.rows.size();
+  co_return page.next == 0 ? NextCursor() : HistoryCursor{page.next};
+}
+
+/// Returns the state of the key afterwards. It adds to `result` as it goes, so that an error can
+/// still report how much work has changed.
+AsyncOr<core::KeyStatus> RunKeyAction(Steps& steps, const KeyActionRequest& request,
+                                      responses::KeyChanged& result) {
+  const std::vector<KeyPhase> phases = NeededPhases(request);
+  KeyProgress progress = request.progress.value_or(KeyProgress{.began = steps.now()});
+  if (!request.progress) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto update, co_await UpdateKeyRecord(steps, request, result));
     // These two examine each such task, and count only those without a Sluice-Key.
-    const bool examines_tasks = is_erasure() || request_.action == KeyAction::kRetry;
-    result_.unattributed =
+    const bool examines_tasks = IsErasure(request) || request.action == KeyAction::kRetry;
+    result.unattributed =
         examines_tasks ? update.unattributed_dead_letters : update.unattributed_tasks;
-    if (request_.action == KeyAction::kRetry && !update.has_old_dead_letters) ++progress_.phase;
-    if (phases_.empty() || update.ignores_keys || (!examines_tasks && update.key.task_count == 0))
-      return OnEnd(update);
-    Step();
+    if (request.action == KeyAction::kRetry && !update.has_old_dead_letters) ++progress.phase;
+    if (phases.empty() || update.ignores_keys || (!examines_tasks && update.key.task_count == 0))
+      co_return update.key;
   }
 
-  void Step() {
-    if (progress_.phase >= phases_.size() || ++steps_ > kKeyStepsPerCall) {
-      if (progress_.phase < phases_.size()) result_.next_page_token = progress_.ToToken();
-      return Submit(engine::UpdateKey{request_.name, {}}, &RunningKeyAction::OnEnd);
-    }
-    switch (const KeyPhase phase = phases_[progress_.phase]) {
+  for (int count = 0; count < kKeyStepsPerCall && progress.phase < phases.size(); ++count) {
+    StatusOr<NextCursor> next;
+    switch (const KeyPhase phase = phases[progress.phase]) {
       case KeyPhase::kTasks:
       case KeyPhase::kUnattributedTasks:
-        return Submit(
-            engine::ScanKey{request_.name, phase == KeyPhase::kUnattributedTasks,
-                            CursorOr(core::ScheduleKey{absl::InfinitePast(), 0}), kRowsPerKeyStep},
-            &RunningKeyAction::OnSchedule);
+        next = co_await StepOverTasks(steps, request, progress,
+                                      phase == KeyPhase::kUnattributedTasks, result);
+        break;
       case KeyPhase::kDeadLetters:
-        return Submit(DeadLetterCommand(), &RunningKeyAction::OnDeadLetters);
+        next = co_await StepOverDeadLetters(steps, request, progress, result);
+        break;
       case KeyPhase::kEarlierCopies:
       case KeyPhase::kHistory:
-        return Submit(
-            engine::ReadHistory{{.queues = {request_.name.queue},
-                                 .key = request_.name.key,
-                                 .first = CursorOr(HistoryCursor{engine::kHistoryNumberMax}).next,
-                                 .count_max = 4 * kRowsPerKeyStep,
-                                 .erases = is_erasure(),
-                                 .notes_copies = !is_erasure()}},
-            &RunningKeyAction::OnHistory);
+        next = co_await StepOverHistory(steps, request, progress, result);
+        break;
       case KeyPhase::kRecord:
-        return Submit(engine::ForgetKey{request_.name}, &RunningKeyAction::OnForgotten);
+        SLUICE_CO_RETURN_IF_ERROR(
+            (co_await steps.Run<std::monostate>(engine::ForgetKey{request.name})).status());
+        co_return core::KeyStatus{.key = request.name.key};
     }
+    SLUICE_CO_ASSIGN_OR_RETURN(progress.after, std::move(next));
+    if (!progress.after) ++progress.phase;
   }
 
-  /// Continues the phase, or begins the next one if `after` is unset.
-  void Continue(std::optional<KeyCursor> after) {
-    progress_.after = after;
-    if (!after) ++progress_.phase;
-    Step();
-  }
-
-  void OnSchedule(const engine::SchedulePage& page) {
-    core::KeyTaskChange change{.action = is_erasure() ? core::KeyTaskChange::Action::kErase
-                                                      : core::KeyTaskChange::Action::kRetry,
-                               .failed_by = progress_.began};
-    const bool counts_all = phases_[progress_.phase] == KeyPhase::kUnattributedTasks;
-    for (const core::ScheduleKey& entry : page.entries) {
-      // The entries of an ordered key have no time.
-      const bool is_due = entry.time > absl::UnixEpoch() && entry.time <= progress_.began;
-      const bool is_new = progress_.sequence_end != 0 && entry.sequence >= progress_.sequence_end;
-      if (is_erasure() || counts_all || !(is_due || is_new))
-        change.sequences.push_back(entry.sequence);
-    }
-    next_ = page.is_complete ? std::nullopt : std::optional(page.entries.back());
-    if (change.sequences.empty()) return Continue(next_);
-    Submit(engine::ChangeKeyTasks{request_.name, std::move(change)}, &RunningKeyAction::OnTasks);
-  }
-
-  void OnTasks(const core::KeyTasksChanged& tasks) {
-    (is_erasure() ? result_.erased_tasks : result_.made_due) += tasks.changed;
-    result_.unattributed += tasks.unattributed;
-    Continue(next_);
-  }
-
-  [[nodiscard]] engine::Command DeadLetterCommand() const {
-    core::DeadLetterSelection selection{.count_max = kRowsPerKeyStep, .key = request_.name.key};
-    if (progress_.after) selection.after = std::get<core::DeadLetterCursor>(*progress_.after);
-    selection.keeps_names = is_erasure();
-    if (is_erasure()) return engine::DeleteDeadLetters{request_.name.queue, std::move(selection)};
-    selection.sequence_before = progress_.sequence_end;
-    return engine::RedriveDeadLetters{request_.name.queue, std::move(selection)};
-  }
-
-  void OnDeadLetters(const core::DeadLetterStep& step) {
-    if (progress_.sequence_end == 0) progress_.sequence_end = step.sequence_end;
-    result_.erased_dead_letters += step.deleted.size();
-    result_.redriven += step.sent.size();
-    result_.name_taken += step.taken.size();
-    result_.already_replayed += step.copied.size();
-    Continue(step.next);
-  }
-
-  void OnHistory(const engine::HistoryPage& page) {
-    if (is_erasure()) result_.erased_history += page.rows.size();
-    if (page.next == 0) return Continue(std::nullopt);
-    Continue(HistoryCursor{page.next});
-  }
-
-  void OnForgotten(const std::monostate& /*nothing*/) {
-    OnEnd({.key = {.key = request_.name.key}});
-  }
-
-  void OnEnd(const core::KeyUpdate& update) {
-    const Time now = api_.parts.engine->now();
-    result_.now = TimeText(now);
-    result_.key = KeyResponse(update.key, request_.name.queue.ToString(), now);
-    Finish(OkResponse(result_));
-  }
-
-  void Finish(Response response) const {
-    respond_(is_erasure() ? WithWorkCount(WorkChange::kRemoved,
-                                          result_.erased_tasks + result_.erased_dead_letters,
-                                          std::move(response))
-                          : WithWorkCount(WorkChange::kQueued, result_.made_due + result_.redriven,
-                                          std::move(response)));
-  }
-
-  template <typename T>
-  void Submit(engine::Command command, void (RunningKeyAction::*next)(const T&)) {
-    SubmitOne<T>(api_, std::move(command),
-                 std::bind_front(&RunningKeyAction::Finish, shared_from_this()),
-                 std::bind_front(next, shared_from_this()));
-  }
-
-  const Context& api_;
-  const KeyActionRequest request_;
-  const std::vector<KeyPhase> phases_;
-  KeyProgress progress_;
-  const Respond respond_;
-  std::optional<core::ScheduleKey> next_;  // after the page whose tasks are being changed
-  int steps_ = 0;
-  responses::KeyChanged result_;
-};
+  if (progress.phase < phases.size()) result.next_page_token = progress.ToToken();
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const auto latest, co_await steps.Run<core::KeyUpdate>(engine::UpdateKey{request.name, {}}));
+  co_return latest.key;
+}
 
 }  // namespace
 
-void ActOnKey(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<KeyActionRequest> parsed = KeyActionRequest::Parse(
-      request.path.substr(request.path.rfind(':') + 1), request.body, api.parts.outbound_policy);
-  const Status status =
-      parsed.ok() ? CheckErasurePermissions(api, request, *parsed) : parsed.status();
-  if (!status.ok()) return respond(ErrorResponse(status));
-  const auto action = std::make_shared<RunningKeyAction>(api, *parsed, respond);
-  if (!parsed->patch.url || !api.parts.requires_act_as) return action->Begin();
-  SubmitOne<core::Queue>(api, engine::GetQueue{parsed->name.queue}, respond,
-                         [&api, action, respond, request,
-                          sets_url = !parsed->patch.url->empty()](const core::Queue& queue) {
-                           const Status allowed = CheckMayRedirect(api, request, queue, sets_url);
-                           if (!allowed.ok()) return respond(ErrorResponse(allowed));
-                           action->Begin();
-                         });
+AsyncResponse ActOnKey(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const auto parsed, KeyActionRequest::Parse(request.path.substr(request.path.rfind(':') + 1),
+                                                 request.body, api.parts.outbound_policy));
+  SLUICE_CO_RETURN_IF_ERROR(CheckErasurePermissions(api, request, parsed));
+  if (parsed.patch.url && api.parts.requires_act_as) {
+    SLUICE_CO_ASSIGN_OR_RETURN(
+        const auto queue, co_await steps.Run<core::Queue>(engine::GetQueue{parsed.name.queue}));
+    SLUICE_CO_RETURN_IF_ERROR(CheckMayRedirect(api, request, queue, !parsed.patch.url->empty()));
+  }
+  responses::KeyChanged result;
+  const StatusOr<core::KeyStatus> key = co_await RunKeyAction(steps, parsed, result);
+  if (key.ok()) {
+    const Time now = steps.now();
+    result.now = TimeText(now);
+    result.key = KeyResponse(*key, parsed.name.queue.ToString(), now);
+  }
+  Response response = key.ok() ? OkResponse(result) : ErrorResponse(key.status());
+  if (IsErasure(parsed)) {
+    co_return WithWorkCount(WorkChange::kRemoved, result.erased_tasks + result.erased_dead_letters,
+                            std::move(response));
+  }
+  co_return WithWorkCount(WorkChange::kQueued, result.made_due + result.redriven,
+                          std::move(response));
 }
 
 }  // namespace sluice::admin::handlers

@@ -9,11 +9,11 @@
 
 namespace sluice::admin::handlers {
 
-void ListKeys(Context& api, const Request& request, const Respond& respond);
+AsyncResponse ListKeys(Context& api, const Request& request, Steps& steps);
 
 /// Handles `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`. A call does a
 /// bounded amount of work. If work remains, the client repeats the call with the page token from
 /// the response.
-void ActOnKey(Context& api, const Request& request, const Respond& respond);
+AsyncResponse ActOnKey(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

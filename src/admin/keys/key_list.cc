@@ -55,16 +55,10 @@ responses::KeyPage KeyPageResponse(const core::KeyPage& page, const engine::List
 
 }  // namespace
 
-void ListKeys(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<engine::ListKeys> list = ParseListKeys(request.body);
-  if (!list.ok()) return respond(ErrorResponse(list.status()));
-  engine::Engine& engine = *api.parts.engine;
-  SubmitAll(engine, *api.parts.worker, Commands(*list),
-            [&engine, respond, list = *list](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              respond(OkResponse(
-                  KeyPageResponse(std::get<core::KeyPage>(*replies[0]), list, engine.now())));
-            });
+AsyncResponse ListKeys(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::ListKeys list, ParseListKeys(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<core::KeyPage>(list));
+  co_return OkResponse(KeyPageResponse(page, list, steps.now()));
 }
 
 }  // namespace sluice::admin::handlers
