@@ -186,14 +186,13 @@ Response GetOpenApiDocument(Context& /*api*/, const Request& /*request*/) {
       .status = 200, .content_type = "application/json", .headers = {}, .body = kOpenApiDocument};
 }
 
-void GetCaller(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse GetCaller(Context& api, const Request& request, Steps& steps) {
   const access::CallerPtr caller = front::CallerFrom(request.caller);
-  if (caller == nullptr && !api.parts.is_open_to_all) {
-    return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
-  }
+  if (caller == nullptr && !api.parts.is_open_to_all)
+    co_return absl::UnauthenticatedError("the request has no credentials");
   // The console needs this response also from a node that cannot list the projects.
-  ShowCaller(caller, api.parts.has_policies, CheckNodeReady(api).ok() ? &api.overview : nullptr,
-             respond);
+  co_return co_await ShowCaller(steps, caller, api.parts.has_policies,
+                                CheckNodeReady(api).ok() ? &api.overview : nullptr);
 }
 
 // --- Health and telemetry ---
@@ -232,9 +231,9 @@ Response GetReadiness(Context& api, const Request& /*request*/) {
   return status.ok() ? OkResponse(responses::ServerStatus{"ready"}) : ErrorResponse(status);
 }
 
-void GetResourceHistory(Context& api, const Request& request, const Respond& respond) {
-  if (api.parts.resource_history == nullptr) return respond(NoSuchPath(request));
-  api.parts.resource_history->Show(request.body, respond);
+AsyncResponse GetResourceHistory(Context& api, const Request& request, Steps& steps) {
+  if (api.parts.resource_history == nullptr) co_return NoSuchPath(request);
+  co_return co_await api.parts.resource_history->Show(steps, request.body);
 }
 
 Response GetHistory(Context& api, const Request& request) {
@@ -270,11 +269,11 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
                      *api.parts.engine, *api.parts.worker, respond);
 }
 
-void GetOverview(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps) {
   const std::string project = ResourceInBody(request, "project");
-  api.overview.Show(request.body, respond, ResponseAccessOf(api, request, project),
-                    SubscriptionAccessOf(api, request, project),
-                    /*has_ranks=*/api.parts.shards != nullptr);
+  return api.overview.Show(steps, request.body, ResponseAccessOf(api, request, project),
+                           SubscriptionAccessOf(api, request, project),
+                           /*has_ranks=*/api.parts.shards != nullptr);
 }
 
 void GetTasks(Context& api, const Request& request, const Respond& respond) {

@@ -65,17 +65,14 @@ responses::Caller CallerResponse(const access::Caller* caller, bool has_policies
 
 }  // namespace
 
-void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
-                const Respond& respond) {
+AsyncResponse ShowCaller(Steps& steps, const access::CallerPtr& caller, bool has_policies,
+                         Overview* overview) {
+  std::set<std::string> projects;
   // Reading all statistics is not for callers without a role that may.
-  if (overview == nullptr || (caller != nullptr && !MaySeeAnyProject(*caller))) {
-    return respond(OkResponse(CallerResponse(caller.get(), has_policies, {})));
+  if (overview != nullptr && (caller == nullptr || MaySeeAnyProject(*caller))) {
+    SLUICE_CO_ASSIGN_OR_RETURN(projects, co_await overview->ListProjects(steps));
   }
-  overview->ListProjects(
-      [caller, has_policies, respond](const StatusOr<std::set<std::string>>& existing) {
-        if (!existing.ok()) return respond(ErrorResponse(existing.status()));
-        respond(OkResponse(CallerResponse(caller.get(), has_policies, *existing)));
-      });
+  co_return OkResponse(CallerResponse(caller.get(), has_policies, projects));
 }
 
 }  // namespace sluice::admin

@@ -5,10 +5,7 @@
 // which the caller can choose in the console. A project is listed if it appears in the caller's
 // role bindings, or if it exists and the caller may read its overview.
 //
-// Threading: `respond` runs on the worker (a shared thread pool), or immediately if no projects
-// have to be looked up.
-// Ownership: `overview` must stay alive until the response is sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 
@@ -22,7 +19,7 @@ inline constexpr std::size_t kCallerProjectsMax = 1000;
 
 /// `caller` is null if access control is off. If `overview` is null, the response lists only the
 /// projects in the caller's role bindings.
-void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
-                const Respond& respond);
+AsyncResponse ShowCaller(Steps& steps, const access::CallerPtr& caller, bool has_policies,
+                         Overview* overview);
 
 }  // namespace sluice::admin

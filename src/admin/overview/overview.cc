@@ -11,7 +11,6 @@
 #include "admin/explain/messages.h"
 #include "admin/explain/queue.h"
 #include "admin/explain/queue_status.h"
-#include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "responses/overview.h"
@@ -301,69 +300,42 @@ StatusOr<OverviewRequest> OverviewRequest::FromFields(const requests::GetOvervie
   return request;
 }
 
-void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses,
-                    MessageAccess subscription_access, bool has_ranks) {
-  StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
-  if (!request.ok()) return respond(ErrorResponse(request.status()));
-  request->responses = responses;
-  request->subscription_access = subscription_access;
-  request->has_ranks = has_ranks;
-  if (request->kind == RowKind::kQueues) {
-    queues_.Run([this, request = *std::move(request),
-                 respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
-      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
-      ShowQueues(request, **rows, respond);
-    });
-  } else {
-    ScanSubscriptions(*request, /*may_peek=*/true, respond);
+AsyncResponse Overview::Show(Steps& steps, std::string_view body, ResponseAccess responses,
+                             MessageAccess subscription_access, bool has_ranks) {
+  SLUICE_CO_ASSIGN_OR_RETURN(OverviewRequest request, OverviewRequest::Parse(body));
+  request.responses = responses;
+  request.subscription_access = std::move(subscription_access);
+  request.has_ranks = has_ranks;
+  if (request.kind == RowKind::kQueues) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto queues, co_await queues_.Read(steps));
+    co_return co_await ShowQueues(steps, request, *queues);
   }
+  SLUICE_CO_ASSIGN_OR_RETURN(auto rows, co_await subscriptions_.Read(steps));
+  // Reading the oldest message of a backlog shows whether that backlog holds dead letters.
+  if (std::vector<engine::Command> peeks = PeeksAtUnknownBacklogs(request, *rows); !peeks.empty()) {
+    co_await steps.RunAll(std::move(peeks));
+    SLUICE_CO_ASSIGN_OR_RETURN(rows, co_await subscriptions_.Read(steps));
+  }
+  co_return co_await ShowSubscriptions(steps, request, *rows);
 }
 
-void Overview::ScanSubscriptions(const OverviewRequest& request, bool may_peek,
-                                 const Respond& respond) {
-  subscriptions_.Run(
-      [this, request, may_peek, respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-        if (!rows.ok()) return respond(ErrorResponse(rows.status()));
-        std::vector<engine::Command> peeks;
-        if (may_peek) peeks = PeeksAtUnknownBacklogs(request, **rows);
-        if (peeks.empty()) return ShowSubscriptions(request, **rows, respond);
-        SubmitAll(engine_, worker_, std::move(peeks),
-                  [this, request, respond](const std::vector<engine::Reply>& /*replies*/) {
-                    ScanSubscriptions(request, /*may_peek=*/false, respond);
-                  });
-      });
+AsyncOr<std::set<std::string>> Overview::ListProjects(Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto queues, co_await queues_.Read(steps));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto subscriptions, co_await subscriptions_.Read(steps));
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const auto jobs, co_await steps.Run<std::vector<core::Job>>(engine::OneJobPerLocation("")));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto topics, co_await steps.Run<std::vector<core::Topic>>(
+                                                    engine::ListTopics{"", "", SIZE_MAX}));
+  std::set<std::string> projects;
+  for (const NamedStats& row : *queues) projects.insert(ProjectOf(row));
+  for (const SubscriptionStats& row : *subscriptions) projects.insert(ProjectOf(row));
+  for (const core::Topic& topic : topics) projects.insert(topic.name.project);
+  for (const core::Job& job : jobs) projects.insert(JobName::Parse(job.name)->location.project);
+  co_return projects;
 }
 
-void Overview::ListProjects(
-    const std::function<void(const StatusOr<std::set<std::string>>&)>& done) {
-  queues_.Run([this, done](const StatusOr<StatsScan<NamedStats>::Rows>& queues) {
-    if (!queues.ok()) return done(queues.status());
-    subscriptions_.Run(
-        [this, done, queues](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-          if (!rows.ok()) return done(rows.status());
-          std::set<std::string> projects;
-          for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
-          for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
-          SubmitAll(engine_, worker_,
-                    Commands(engine::JobCommand(engine::OneJobPerLocation("")),
-                             engine::MessageCommand(engine::ListTopics{"", "", SIZE_MAX})),
-                    [done, projects](const std::vector<engine::Reply>& replies) mutable {
-                      for (const engine::Reply& reply : replies) {
-                        if (!reply.ok()) return done(reply.status());
-                      }
-                      const auto& topics = std::get<engine::MessageResult>(*replies[1]);
-                      for (const core::Topic& topic : std::get<std::vector<core::Topic>>(topics))
-                        projects.insert(topic.name.project);
-                      for (const core::Job& job : std::get<std::vector<core::Job>>(*replies[0]))
-                        projects.insert(JobName::Parse(job.name)->location.project);
-                      done(projects);
-                    });
-        });
-  });
-}
-
-void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
-                          const Respond& respond) {
+AsyncResponse Overview::ShowQueues(Steps& steps, const OverviewRequest& request,
+                                   const std::vector<NamedStats>& rows) {
   responses::QueueOverview page;
   Selection<NamedStats> selection =
       Select(request, rows, engine_.now(), [&](const NamedStats& row) {
@@ -377,28 +349,20 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
   SetHead(request, selection, engine_, removals_, &page);
   AddRedrives(rows, &page.losses);
   std::vector<engine::Command> commands;
-  std::vector<core::QueueStats> stats;
-  for (const NamedStats* row : selection.page) {
-    commands.emplace_back(engine::GetQueue{row->name});
-    stats.push_back(row->stats);
+  commands.reserve(selection.page.size());
+  for (const NamedStats* row : selection.page) commands.emplace_back(engine::GetQueue{row->name});
+  const Replies replies = co_await steps.RunAll(std::move(commands));
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i].ok()) continue;  // deleted meanwhile
+    page.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]),
+                                        selection.page[i]->stats, steps.now(), request.responses));
+    SetRank(request, selection.ranks, i, &page.queues.back());
   }
-  SubmitAll(engine_, worker_, std::move(commands),
-            [this, request, page = std::move(page), stats = std::move(stats),
-             ranks = std::move(selection.ranks),
-             respond](const std::vector<engine::Reply>& replies) mutable {
-              for (std::size_t i = 0; i < replies.size(); ++i) {
-                if (!replies[i].ok()) continue;  // deleted meanwhile
-                page.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]), stats[i],
-                                                    engine_.now(), request.responses));
-                SetRank(request, ranks, i, &page.queues.back());
-              }
-              respond(OkResponse(page));
-            });
+  co_return OkResponse(page);
 }
 
-void Overview::ShowSubscriptions(const OverviewRequest& request,
-                                 const std::vector<SubscriptionStats>& rows,
-                                 const Respond& respond) {
+AsyncResponse Overview::ShowSubscriptions(Steps& steps, const OverviewRequest& request,
+                                          const std::vector<SubscriptionStats>& rows) {
   const LetterTopics topics = DeadLetterTopics(rows);
   responses::SubscriptionOverview page;
   Selection<SubscriptionStats> selection =
@@ -413,28 +377,24 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
       });
   SetHead(request, selection, engine_, removals_, &page);
   std::vector<engine::Command> commands;
-  std::vector<bool> may_hold_letters;
-  for (const SubscriptionStats* row : selection.page) {
-    may_hold_letters.push_back(row->has_dead_letters || topics.contains(row->topic));
-    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
+  commands.reserve(selection.page.size());
+  for (const SubscriptionStats* row : selection.page)
+    commands.emplace_back(engine::ExplainSubscription{row->name, {}});
+  const Replies replies = co_await steps.RunAll(std::move(commands));
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i].ok()) continue;  // deleted meanwhile
+    const auto& explanation =
+        std::get<core::SubscriptionExplanation>(std::get<engine::MessageResult>(*replies[i]));
+    responses::Subscription row =
+        SubscriptionResponse(explanation, steps.now(), request.subscription_access);
+    row.receivers.reset();
+    const SubscriptionStats& stats = *selection.page[i];
+    if (stats.has_dead_letters || topics.contains(stats.topic))
+      row.dead_letters_of = SourceNames(explanation);
+    SetRank(request, selection.ranks, i, &row);
+    page.subscriptions.push_back(std::move(row));
   }
-  SubmitAll(engine_, worker_, std::move(commands),
-            [this, request, page = std::move(page), may_hold_letters = std::move(may_hold_letters),
-             ranks = std::move(selection.ranks),
-             respond](const std::vector<engine::Reply>& replies) mutable {
-              for (std::size_t i = 0; i < replies.size(); ++i) {
-                if (!replies[i].ok()) continue;  // deleted meanwhile
-                const auto& explanation = std::get<core::SubscriptionExplanation>(
-                    std::get<engine::MessageResult>(*replies[i]));
-                responses::Subscription row =
-                    SubscriptionResponse(explanation, engine_.now(), request.subscription_access);
-                row.receivers.reset();
-                if (may_hold_letters[i]) row.dead_letters_of = SourceNames(explanation);
-                SetRank(request, ranks, i, &row);
-                page.subscriptions.push_back(std::move(row));
-              }
-              respond(OkResponse(page));
-            });
+  co_return OkResponse(page);
 }
 
 }  // namespace sluice::admin

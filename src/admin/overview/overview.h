@@ -7,14 +7,11 @@
 // A request reads the in-memory statistics of all queues or all subscriptions (see stats_scan.h),
 // but builds explanations only for the rows on its page.
 //
-// Threading: any thread may call the methods. `respond` runs on the worker (a shared thread pool).
-// If the request is invalid, `respond` runs immediately on the calling thread.
-// Ownership: the engine, the worker and the Overview must stay alive until all responses are sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply. The Overview must outlive its
+// calls.
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,8 +19,8 @@
 
 #include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
-#include "admin/json_response.h"
 #include "admin/overview/stats_scan.h"
+#include "admin/steps.h"
 #include "admin/text_filter.h"
 #include "telemetry/removal_log.h"
 
@@ -60,28 +57,23 @@ class Overview {
   Overview(engine::Engine& engine, env::Executor& worker,
            const telemetry::RemovalLog* removals = nullptr)
       : engine_(engine),
-        worker_(worker),
         removals_(removals),
         queues_(engine, worker),
         subscriptions_(engine, worker) {}
 
-  void Show(std::string_view body, const Respond& respond,
-            ResponseAccess responses = ResponseAccess::kDenied,
-            MessageAccess subscription_access = {}, bool has_ranks = false);
-  /// Passes to `done` the ids of all projects that have queues, subscriptions, topics or jobs.
-  /// `done` runs on the worker.
-  void ListProjects(const std::function<void(const StatusOr<std::set<std::string>>&)>& done);
+  AsyncResponse Show(Steps& steps, std::string_view body,
+                     ResponseAccess responses = ResponseAccess::kDenied,
+                     MessageAccess subscription_access = {}, bool has_ranks = false);
+  /// Returns the ids of all projects that have queues, subscriptions, topics or jobs.
+  AsyncOr<std::set<std::string>> ListProjects(Steps& steps);
 
  private:
-  void ShowQueues(const OverviewRequest& request, const std::vector<engine::NamedStats>& rows,
-                  const Respond& respond);
-  /// With `may_peek`, it reads the oldest message of some backlogs that may hold dead letters.
-  void ScanSubscriptions(const OverviewRequest& request, bool may_peek, const Respond& respond);
-  void ShowSubscriptions(const OverviewRequest& request,
-                         const std::vector<core::SubscriptionStats>& rows, const Respond& respond);
+  AsyncResponse ShowQueues(Steps& steps, const OverviewRequest& request,
+                           const std::vector<engine::NamedStats>& rows);
+  AsyncResponse ShowSubscriptions(Steps& steps, const OverviewRequest& request,
+                                  const std::vector<core::SubscriptionStats>& rows);
 
   engine::Engine& engine_;
-  env::Executor& worker_;
   const telemetry::RemovalLog* const removals_;
   StatsScan<engine::NamedStats> queues_;
   StatsScan<core::SubscriptionStats> subscriptions_;

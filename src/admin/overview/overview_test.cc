@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/testing/run_call.h"
 #include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
@@ -51,11 +52,9 @@ class OverviewTest : public ::testing::Test {
   }
 
   Json Show(const Json& request) {
-    Json response;
-    overview_.Show(request.dump(), [&response](const net::HttpResponse& sent) {
-      response = Json::parse(sent.body);
-    });
-    return response;
+    const std::string body = request.dump();
+    return Json::parse(
+        RunCall(engine_, [&](Steps& steps) { return overview_.Show(steps, body); }).body);
   }
   /// The last parts of the names.
   static std::vector<std::string> Ids(const Json& rows) {

@@ -8,7 +8,6 @@
 #include <utility>
 #include <variant>
 
-#include "admin/submit_all.h"
 #include "base/value_text.h"
 #include "responses/overview.h"
 
@@ -161,43 +160,26 @@ void ResourceHistory::Scan(StatsScan<Row>& scan, Samples* samples, const SampleM
   });
 }
 
-void ResourceHistory::Show(std::string_view body, const Respond& respond) {
-  const StatusOr<HistoryRequest> request = ParseHistoryRequest(body);
-  if (!request.ok()) return respond(ErrorResponse(request.status()));
-  if (const auto* queue = std::get_if<QueueName>(&request->name)) {
-    return ShowQueue(*queue, request->span, respond);
+AsyncResponse ResourceHistory::Show(Steps& steps, std::string_view body) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const HistoryRequest request, ParseHistoryRequest(body));
+  if (const auto* name = std::get_if<QueueName>(&request.name)) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto queue,
+                               co_await steps.Run<core::Queue>(engine::GetQueue{*name}));
+    ResourceChart chart = ChartOf(queues_, queue.incarnation, request.span);
+    if (queue.state != core::QueueState::kRunning) chart.drain.reset();
+    co_return ChartResponse(chart, MeanOfAttempts);
   }
-  ShowSubscription(std::get<SubscriptionName>(request->name), request->span, respond);
+  const engine::ExplainSubscription explain{std::get<SubscriptionName>(request.name), std::nullopt};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto found,
+                             co_await steps.Run<core::SubscriptionExplanation>(explain));
+  co_return ChartResponse(ChartOf(subscriptions_, found.stats.incarnation, request.span),
+                          AgeOfOldest);
 }
 
 ResourceChart ResourceHistory::ChartOf(const Samples& samples, core::Incarnation incarnation,
                                        Duration span) {
   const env::MutexLock lock(mutex_);
   return samples.table.Chart(incarnation, span);
-}
-
-void ResourceHistory::ShowQueue(const QueueName& name, Duration span, const Respond& respond) {
-  SubmitAll(*parts_.engine, *parts_.worker, Commands(engine::GetQueue{name}),
-            [this, span, respond](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              const auto& queue = std::get<core::Queue>(*replies[0]);
-              ResourceChart chart = ChartOf(queues_, queue.incarnation, span);
-              if (queue.state != core::QueueState::kRunning) chart.drain.reset();
-              respond(ChartResponse(chart, MeanOfAttempts));
-            });
-}
-
-void ResourceHistory::ShowSubscription(const SubscriptionName& name, Duration span,
-                                       const Respond& respond) {
-  SubmitAll(
-      *parts_.engine, *parts_.worker,
-      Commands(engine::MessageCommand(engine::ExplainSubscription{name, std::nullopt})),
-      [this, span, respond](const std::vector<engine::Reply>& replies) {
-        if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-        const auto& found =
-            std::get<core::SubscriptionExplanation>(std::get<engine::MessageResult>(*replies[0]));
-        respond(ChartResponse(ChartOf(subscriptions_, found.stats.incarnation, span), AgeOfOldest));
-      });
 }
 
 }  // namespace sluice::admin

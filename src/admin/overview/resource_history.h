@@ -23,9 +23,9 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/json_response.h"
 #include "admin/overview/resource_history_samples.h"
 #include "admin/overview/stats_scan.h"
+#include "admin/steps.h"
 #include "engine/engine.h"
 #include "env/executor.h"
 #include "env/thread_pool.h"
@@ -53,7 +53,7 @@ class ResourceHistory {
   void Start();
   /// Takes a sample, unless the current interval already has one.
   void Sample();
-  void Show(std::string_view body, const Respond& respond);
+  AsyncResponse Show(Steps& steps, std::string_view body);
 
  private:
   /// The sampling state for one kind of resource: either all queues or all subscriptions.
@@ -71,8 +71,6 @@ class ResourceHistory {
   template <typename Row>
   void Scan(StatsScan<Row>& scan, Samples* samples, const SampleMoment& moment);
   ResourceChart ChartOf(const Samples& samples, core::Incarnation incarnation, Duration span);
-  void ShowQueue(const QueueName& name, Duration span, const Respond& respond);
-  void ShowSubscription(const SubscriptionName& name, Duration span, const Respond& respond);
 
   const Dependencies parts_;
   StatsScan<engine::NamedStats> queue_scan_{*parts_.engine, *parts_.worker};

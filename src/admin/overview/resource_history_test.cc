@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/overview/resource_history_samples.h"
+#include "admin/testing/run_call.h"
 #include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 #include "env/virtual_clock.h"
@@ -52,11 +53,9 @@ class ResourceHistoryTest : public ::testing::Test {
     return Show({{"name", kQueue}})["drain_seconds"];
   }
   Json Show(const Json& request) {
-    Json response;
-    history_.Show(request.dump(), [&response](const net::HttpResponse& sent) {
-      response = Json::parse(sent.body);
-    });
-    return response;
+    const std::string body = request.dump();
+    return Json::parse(
+        RunCall(engine_, [&](Steps& steps) { return history_.Show(steps, body); }).body);
   }
   std::string Series(const char* resource, const char* series) {
     return Show({{"name", resource}})["series"][series].dump();

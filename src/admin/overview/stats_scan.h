@@ -14,6 +14,7 @@
 #include <memory>
 #include <vector>
 
+#include "admin/steps.h"
 #include "engine/engine.h"
 #include "env/executor.h"
 #include "sluice/env/mutex.h"
@@ -37,6 +38,10 @@ class StatsScan {
 
   /// Passes the statistics to `done`. They reflect everything that completed before this call.
   void Run(Done done);
+  /// The same as a step of a call.
+  Steps::Step<StatusOr<Rows>> Read(Steps& steps) {
+    return {steps, std::bind_front(&StatsScan::Run, this)};
+  }
 
  private:
   void Begin();
