@@ -276,9 +276,9 @@ AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps) {
                            /*has_ranks=*/api.parts.shards != nullptr);
 }
 
-void GetTasks(Context& api, const Request& request, const Respond& respond) {
-  ListTasks(request.body, *api.parts.engine, *api.parts.worker, respond,
-            ResponseAccessOf(api, request, ResourceInBody(request, "queue")));
+AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps) {
+  return ListTasks(steps, request.body,
+                   ResponseAccessOf(api, request, ResourceInBody(request, "queue")));
 }
 
 void PeekMessages(Context& api, const Request& request, const Respond& respond) {

@@ -171,6 +171,7 @@ using Stepped = AsyncResponse (*)(Context&, const Request&, Steps&);
 AsyncResponse GetCaller(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetResourceHistory(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps);
+AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps);
 
 /// A handler that calls `respond` exactly once, possibly after it has returned, because it waits
 /// for a timer, a thread or another node. The request is valid only until the handler returns.
@@ -178,7 +179,6 @@ using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
-void GetTasks(Context& api, const Request& request, const Respond& respond);
 void PeekMessages(Context& api, const Request& request, const Respond& respond);
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
 void AddQueueFault(Context& api, const Request& request, const Respond& respond);

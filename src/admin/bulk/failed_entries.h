@@ -31,6 +31,7 @@ enum class WhyNotReplayed : std::uint8_t {
 using UnreplayedFailures = std::map<engine::HistoryNumber, WhyNotReplayed>;
 
 /// Finds the entries of `page` that a replay must not copy. All must belong to one queue.
+AsyncOr<UnreplayedFailures> FindUnreplayedFailures(Steps& steps, const engine::HistoryPage& page);
 void FindUnreplayedFailures(const Context& api, const engine::HistoryPage& page,
                             const Respond& respond,
                             std::function<void(const UnreplayedFailures&)> then);

@@ -80,6 +80,10 @@ class FailedTasks : public ::testing::Test {
     return {[this](const net::HttpResponse& sent) { response_ = Json::parse(sent.body); },
             has_client_left_};
   }
+  Json Call(Steps::Handler handler) {
+    Steps::Start(engine_, inline_, std::move(handler), Keep());
+    return response_;
+  }
   Json Letters(std::string_view verb, Json body = Json::object()) {
     body["queue"] = TestQueue("q").ToString();
     DeadLetterRequest request = ParseDeadLetterRequest(verb, body.dump()).value();
@@ -93,8 +97,8 @@ class FailedTasks : public ::testing::Test {
   }
   Json List(Json body) {
     body["queue"] = TestQueue("q").ToString();
-    ListTasks(body.dump(), engine_, inline_, Keep(), access_);
-    return response_;
+    return Call(
+        [this, text = body.dump()](Steps& steps) { return ListTasks(steps, text, access_); });
   }
   Json Queue() {
     ExplainQueue(TestQueue("q"), engine_, inline_, Keep(), access_);

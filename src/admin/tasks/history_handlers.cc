@@ -6,7 +6,6 @@
 
 #include "admin/bulk/failed_entries.h"
 #include "admin/explain/ended_task.h"
-#include "admin/submit_all.h"
 #include "admin/tasks/queue_search.h"
 #include "admin/tasks/search_text.h"
 #include "admin/tasks/task_list.h"
@@ -42,38 +41,26 @@ responses::TaskHistory HistoryResponse(responses::SearchedTasks page) {
           .searched = page.searched};
 }
 
-Status BeginHistoryListing(const Context& api, const Request& request, const Respond& respond) {
-  requests::ListHistory fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
-  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
-  SLUICE_ASSIGN_OR_RETURN(const std::size_t size,
-                          PageSize(fields.page_size, kHistoryPageDefault, kHistoryPageMax));
-  if (fields.search) {
-    SLUICE_RETURN_IF_ERROR(CheckSearchText("search", *fields.search));
-    SearchQueue(api, request,
-                {selection, *fields.search, std::min(size, kTaskPageMax), /*is_history_only=*/true},
-                respond, [respond](responses::SearchedTasks page) {
-                  respond(OkResponse(HistoryResponse(std::move(page))));
-                });
-    return {};
-  }
-  SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(size));
-  SubmitOne<engine::HistoryPage>(
-      api, engine::ReadHistory{std::move(query)}, respond,
-      [&api, respond](const engine::HistoryPage& page) {
-        FindUnreplayedFailures(
-            api, page, respond, [&api, page, respond](const UnreplayedFailures& failures) {
-              respond(OkResponse(HistoryResponse(page, failures, api.parts.engine->now())));
-            });
-      });
-  return {};
-}
-
 }  // namespace
 
-void ListHistory(Context& api, const Request& request, const Respond& respond) {
-  const Status status = BeginHistoryListing(api, request, respond);
-  if (!status.ok()) respond(ErrorResponse(status));
+AsyncResponse ListHistory(Context& api, const Request& request, Steps& steps) {
+  requests::ListHistory fields;
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const std::size_t size,
+                             PageSize(fields.page_size, kHistoryPageDefault, kHistoryPageMax));
+  if (fields.search) {
+    SLUICE_CO_RETURN_IF_ERROR(CheckSearchText("search", *fields.search));
+    const SearchQuery search{selection, *fields.search, std::min(size, kTaskPageMax),
+                             /*is_history_only=*/true};
+    SLUICE_CO_ASSIGN_OR_RETURN(auto found, co_await SearchQueue(api, request, steps, search));
+    co_return OkResponse(HistoryResponse(std::move(found)));
+  }
+  SLUICE_CO_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(size));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::HistoryPage>(
+                                                  engine::ReadHistory{std::move(query)}));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto failures, co_await FindUnreplayedFailures(steps, page));
+  co_return OkResponse(HistoryResponse(page, failures, steps.now()));
 }
 
 }  // namespace sluice::admin::handlers

@@ -10,6 +10,6 @@
 namespace sluice::admin::handlers {
 
 /// Handles `tasks:history`.
-void ListHistory(Context& api, const Request& request, const Respond& respond);
+AsyncResponse ListHistory(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

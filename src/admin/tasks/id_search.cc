@@ -2,6 +2,7 @@
 #include "admin/tasks/id_search.h"
 
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "admin/explain/ended_task.h"
@@ -26,118 +27,110 @@ StatusOr<std::vector<std::string>> ParseFindRequest(std::string_view body) {
   return ids;
 }
 
-/// A running search, which takes some queues at a time. Its callbacks keep it alive.
-///
-/// It looks in the order in which a task passes through the places, so that one which ends during
-/// the search is not missed. The first round looks for the id, and the second for its copies.
-class IdSearch : public std::enable_shared_from_this<IdSearch> {
+/// Collects what the search finds, and keeps only the latest task of each name.
+class IdSearch {
  public:
-  IdSearch(const Context& api, Request request, std::vector<std::string> ids, Respond respond)
-      : api_(api),
-        request_(std::move(request)),
-        ids_(std::move(ids)),
-        respond_(std::move(respond)) {}
+  IdSearch(const Context& api, const Request& request, Steps& steps)
+      : api_(api), request_(request), steps_(steps) {}
 
-  void Step() {
-    SubmitOne<std::vector<engine::NamedStats>>(
-        api_, engine::CollectStats{.after = after_, .count_max = kQueuesPerSearchStep}, respond_,
-        std::bind_front(&IdSearch::OnQueues, shared_from_this()));
+  /// Looks in the order in which a task passes through the places, so that one which ends during
+  /// the search is not missed. With `finds_copies`, it returns the names of the tasks' copies.
+  AsyncOr<std::vector<TaskName>> Find(const std::vector<TaskName>& names, bool finds_copies) {
+    if (names.empty()) co_return std::vector<TaskName>();
+    SLUICE_CO_RETURN_IF_ERROR(co_await FindLiveTasks(names));
+    std::set<QueueName> queues;
+    std::set<std::string> ids;
+    for (const TaskName& name : names) {
+      queues.insert(name.queue);
+      ids.insert(name.task_id);
+    }
+    const engine::ReadHistory read{{.queues = {queues.begin(), queues.end()},
+                                    .task_ids = {ids.begin(), ids.end()},
+                                    .finds_copies = finds_copies}};
+    const StatusOr<engine::HistoryPage> page = co_await steps_.Run<engine::HistoryPage>(read);
+    if (absl::IsNotFound(page.status())) co_return std::vector<TaskName>();  // the queues are gone
+    SLUICE_CO_RETURN_IF_ERROR(page.status());
+    AddFinishedTasks(names, *page);
+    SLUICE_CO_RETURN_IF_ERROR(co_await FindDeadLetters(names));
+    co_return page->copies;
+  }
+
+  /// Tasks with another id than `ids` are listed as copies.
+  responses::FoundTasks TakeResult(const std::vector<std::string>& ids) {
+    std::multimap<core::Sequence, responses::Task> copies;
+    for (auto& [name, latest] : found_) {
+      if (std::ranges::contains(ids, name.substr(name.rfind('/') + 1))) {
+        result_.tasks.push_back(std::move(latest.task));
+      } else {
+        copies.emplace(latest.sequence, std::move(latest.task));
+      }
+    }
+    for (auto& [sequence, copy] : copies) result_.copies.push_back(std::move(copy));
+    result_.now = TimeText(steps_.now());
+    return std::move(result_);
   }
 
  private:
-  using Replies = std::vector<engine::Reply>;
-
-  /// The latest task of a name.
   struct Latest {
     core::Sequence sequence = 0;
     responses::Task task;
   };
 
-  void OnQueues(const std::vector<engine::NamedStats>& all) {
-    if (all.empty()) return Finish();
-    after_ = all.back().name;
-    names_.clear();
-    is_first_round_ = true;
-    for (const engine::NamedStats& queue : all) {
-      if (!May("cloudtasks.tasks.list", queue.name)) continue;
-      for (const std::string& id : ids_) names_.push_back({queue.name, id});
-    }
-    FindLiveTasks();
-  }
-
-  void FindLiveTasks() {
-    if (names_.empty()) return Step();
+  AsyncStatus FindLiveTasks(const std::vector<TaskName>& names) {
     std::vector<engine::Command> commands;
-    commands.reserve(names_.size());
-    for (const TaskName& name : names_) commands.emplace_back(engine::ExplainTask{name});
-    Submit(std::move(commands), &IdSearch::OnLiveTasks);
-  }
-
-  void OnLiveTasks(const Replies& replies) {
-    std::set<QueueName> queues;
-    std::set<std::string> ids;
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      const TaskName& name = names_[i];
-      queues.insert(name.queue);
-      ids.insert(name.task_id);
-      if (!replies[i].ok()) continue;
-      const auto& live = std::get<core::Explanation>(*replies[i]);
-      Add(live.task.body->sequence, TaskResponse(name, live, now(), ResponsesOf(name.queue)));
+    commands.reserve(names.size());
+    for (const TaskName& name : names) commands.emplace_back(engine::ExplainTask{name});
+    const Replies replies = co_await steps_.RunAll(std::move(commands));
+    SLUICE_CO_RETURN_IF_ERROR(FirstErrorExceptNotFound(replies));
+    for (const auto& [name, reply] : std::views::zip(names, replies)) {
+      if (!reply.ok()) continue;
+      const auto& live = std::get<core::Explanation>(*reply);
+      Add(live.task.body->sequence,
+          TaskResponse(name, live, steps_.now(), ResponsesOf(name.queue)));
     }
-    Submit(Commands(engine::ReadHistory{{.queues = {queues.begin(), queues.end()},
-                                         .task_ids = {ids.begin(), ids.end()},
-                                         .finds_copies = is_first_round_}}),
-           &IdSearch::OnHistory);
+    co_return Status();
   }
 
-  void OnHistory(const Replies& replies) {
-    if (!replies[0].ok()) return Step();  // the queues have been deleted
-    const auto& page = std::get<engine::HistoryPage>(*replies[0]);
+  void AddFinishedTasks(const std::vector<TaskName>& names, const engine::HistoryPage& page) {
     result_.history_enabled = page.is_enabled;
     if (page.kept_since) result_.kept_since = TimeText(*page.kept_since);
     for (const engine::HistoryRow& row : page.rows) {
       const auto is_wanted = [&row](const TaskName& name) {
         return name.queue == row.queue && name.task_id == row.entry.task_id;
       };
-      if (std::ranges::none_of(names_, is_wanted)) continue;
+      if (std::ranges::none_of(names, is_wanted)) continue;
       Add(row.entry.sequence,
           FinishedTaskResponse(row, May("cloudtasks.tasks.fullView", row.queue)));
     }
-    if (is_first_round_) copies_ = page.copies;
-    letter_reads_.clear();
-    for (const TaskName& name : names_) {
+  }
+
+  AsyncStatus FindDeadLetters(const std::vector<TaskName>& names) {
+    std::vector<engine::ListDeadLetters> reads;  // the next step of each unfinished name
+    for (const TaskName& name : names) {
       if (!May("sluice.deadLetters.list", name.queue)) continue;
-      letter_reads_.push_back(
+      reads.push_back(
           {name.queue, {.count_max = engine::kCopiesFoundMax, .task_ids = {name.task_id}}});
     }
-    ReadDeadLetters();
-  }
-
-  void OnDeadLetters(const Replies& replies) {
-    std::vector<engine::ListDeadLetters> reads = std::exchange(letter_reads_, {});
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (!replies[i].ok()) continue;
-      auto& [queue, selection] = reads[i];
-      const std::string& id = selection.task_ids.front();
-      const auto& step = std::get<core::DeadLetterStep>(*replies[i]);
-      for (const core::DeadLetter& letter : step.letters) {
-        const core::TaskBody& body = *letter.task.body;
-        if (body.task_id != id && core::OriginalId(body) != id) continue;
-        Add(body.sequence, ExplainDeadLetter(queue, letter, now(), ResponsesOf(queue)));
+    while (!reads.empty()) {
+      const Replies replies = co_await steps_.RunAll({reads.begin(), reads.end()});
+      SLUICE_CO_RETURN_IF_ERROR(FirstErrorExceptNotFound(replies));
+      std::vector<engine::ListDeadLetters> sent = std::exchange(reads, {});
+      for (auto [read, reply] : std::views::zip(sent, replies)) {
+        if (!reply.ok()) continue;
+        auto& [queue, selection] = read;
+        const std::string& id = selection.task_ids.front();
+        const auto& step = std::get<core::DeadLetterStep>(*reply);
+        for (const core::DeadLetter& letter : step.letters) {
+          const core::TaskBody& body = *letter.task.body;
+          if (body.task_id != id && core::OriginalId(body) != id) continue;
+          Add(body.sequence, ExplainDeadLetter(queue, letter, steps_.now(), ResponsesOf(queue)));
+        }
+        selection.after = step.next;
+        selection.count_max -= step.letters.size();
+        if (step.next && selection.count_max > 0) reads.push_back(std::move(read));
       }
-      selection.after = step.next;
-      selection.count_max -= step.letters.size();
-      if (step.next && selection.count_max > 0) letter_reads_.push_back(std::move(reads[i]));
     }
-    ReadDeadLetters();
-  }
-
-  void ReadDeadLetters() {
-    if (!letter_reads_.empty())
-      return Submit({letter_reads_.begin(), letter_reads_.end()}, &IdSearch::OnDeadLetters);
-    if (!std::exchange(is_first_round_, false)) return Step();
-    names_ = std::exchange(copies_, {});
-    FindLiveTasks();
+    co_return Status();
   }
 
   void Add(core::Sequence sequence, responses::Task task) {
@@ -152,31 +145,6 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
     }
   }
 
-  void Finish() {
-    std::multimap<core::Sequence, responses::Task> copies;
-    for (auto& [name, latest] : found_) {
-      if (std::ranges::count(ids_, name.substr(name.rfind('/') + 1)) > 0) {
-        result_.tasks.push_back(std::move(latest.task));
-      } else {
-        copies.emplace(latest.sequence, std::move(latest.task));
-      }
-    }
-    for (auto& [sequence, copy] : copies) result_.copies.push_back(std::move(copy));
-    result_.now = TimeText(now());
-    respond_(OkResponse(result_));
-  }
-
-  /// `next` gets no error other than NOT_FOUND.
-  void Submit(std::vector<engine::Command> commands, void (IdSearch::*next)(const Replies&)) {
-    SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(commands),
-              [self = shared_from_this(), next](const Replies& replies) {
-                const Status error = FirstErrorExceptNotFound(replies);
-                if (!error.ok()) return self->respond_(ErrorResponse(error));
-                (*self.*next)(replies);
-              });
-  }
-
-  [[nodiscard]] Time now() const { return api_.parts.engine->now(); }
   [[nodiscard]] bool May(std::string_view permission, const QueueName& queue) const {
     return Allows(api_, request_, permission, queue.ToString());
   }
@@ -185,24 +153,31 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
   }
 
   const Context& api_;
-  const Request request_;
-  const std::vector<std::string> ids_;
-  const Respond respond_;
-  std::optional<QueueName> after_;
-  bool is_first_round_ = true;
-  std::vector<TaskName> names_;                        // of the current round
-  std::vector<TaskName> copies_;                       // for the second one
-  std::vector<engine::ListDeadLetters> letter_reads_;  // the next step of each unfinished name
-  std::map<std::string, Latest> found_;
+  const Request& request_;
+  Steps& steps_;
+  std::map<std::string, Latest> found_;  // by name
   responses::FoundTasks result_;
 };
 
 }  // namespace
 
-void FindTasks(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<std::vector<std::string>> ids = ParseFindRequest(request.body);
-  if (!ids.ok()) return respond(ErrorResponse(ids.status()));
-  std::make_shared<IdSearch>(api, request, *std::move(ids), respond)->Step();
+AsyncResponse FindTasks(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const std::vector<std::string> ids, ParseFindRequest(request.body));
+  IdSearch search(api, request, steps);
+  for (engine::CollectStats next{.count_max = kQueuesPerSearchStep};;) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto queues,
+                               co_await steps.Run<std::vector<engine::NamedStats>>(next));
+    if (queues.empty()) co_return OkResponse(search.TakeResult(ids));
+    next.after = queues.back().name;
+    std::vector<TaskName> names;
+    for (const engine::NamedStats& queue : queues) {
+      if (!Allows(api, request, "cloudtasks.tasks.list", queue.name.ToString())) continue;
+      for (const std::string& id : ids) names.push_back({queue.name, id});
+    }
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto copies,
+                               co_await search.Find(names, /*finds_copies=*/true));
+    SLUICE_CO_RETURN_IF_ERROR((co_await search.Find(copies, /*finds_copies=*/false)).status());
+  }
 }
 
 }  // namespace sluice::admin::handlers

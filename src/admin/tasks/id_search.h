@@ -12,6 +12,6 @@
 
 namespace sluice::admin::handlers {
 
-void FindTasks(Context& api, const Request& request, const Respond& respond);
+AsyncResponse FindTasks(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

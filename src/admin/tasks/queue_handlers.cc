@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "admin/audit.h"
-#include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "config/queue_preset.h"
@@ -55,43 +54,31 @@ Response GetQueuePresets(Context& /*api*/, const Request& /*request*/) {
   return OkResponse(result);
 }
 
-void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse DeleteEmptyQueue(Context& /*api*/, const Request& request, Steps& steps) {
   requests::DeleteEmptyQueue fields;
-  const Status status = ParseRequest(request.body, &fields);
-  const StatusOr<QueueName> name = status.ok() ? QueueName::Parse(fields.queue) : status;
-  if (!name.ok()) return respond(ErrorResponse(name.status()));
-  SubmitAll(*api.parts.engine, *api.parts.worker,
-            Commands(engine::DeleteQueue{*name, /*requires_empty=*/true}),
-            [respond, deleted = responses::QueueDeleted{name->ToString()}](
-                const std::vector<engine::Reply>& replies) {
-              respond(replies[0].ok() ? OkResponse(deleted) : ErrorResponse(replies[0].status()));
-            });
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const QueueName name, QueueName::Parse(fields.queue));
+  SLUICE_CO_RETURN_IF_ERROR(
+      (co_await steps.Run(engine::DeleteQueue{name, /*requires_empty=*/true})).status());
+  co_return OkResponse(responses::QueueDeleted{name.ToString()});
 }
 
-void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<engine::RedriveDeadLetters> command = ParseFreeName(request.body);
-  if (!command.ok()) return respond(ErrorResponse(command.status()));
-  SubmitOne<core::DeadLetterStep>(
-      api, *command, respond, [respond](const core::DeadLetterStep& step) {
-        if (!step.not_found.empty())
-          return respond(ErrorResponse(NotFound("the dead letter is gone")));
-        respond(step.taken.empty() ? JsonResponse(200, nlohmann::json::object())
-                                   : ErrorResponse(AlreadyExists("another task has its name now")));
-      });
+AsyncResponse FreeDeadLetterName(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto command, ParseFreeName(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto step, co_await steps.Run<core::DeadLetterStep>(command));
+  if (!step.not_found.empty()) co_return NotFound("the dead letter is gone");
+  if (!step.taken.empty()) co_return AlreadyExists("another task has its name now");
+  co_return JsonResponse(200, nlohmann::json::object());
 }
 
-void PurgeQueue(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<engine::PurgeQueue> purge = ParsePurgeQueue(request.body);
-  if (!purge.ok()) return respond(ErrorResponse(purge.status()));
-  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(*purge),
-            [respond](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              const auto& queue = std::get<core::Queue>(*replies[0]);
-              respond(WithWorkCount(
-                  WorkChange::kRemoved, replies[0]->removed,
-                  OkResponse(responses::QueuePurged{.name = queue.name.ToString(),
-                                                    .purge_time = TimeText(*queue.purge_time)})));
-            });
+AsyncResponse PurgeQueue(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto purge, ParsePurgeQueue(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::Result result, co_await steps.Run(purge));
+  const auto& queue = std::get<core::Queue>(result);
+  co_return WithWorkCount(
+      WorkChange::kRemoved, result.removed,
+      OkResponse(responses::QueuePurged{.name = queue.name.ToString(),
+                                        .purge_time = TimeText(*queue.purge_time)}));
 }
 
 }  // namespace sluice::admin::handlers

@@ -13,8 +13,8 @@ namespace sluice::admin::handlers {
 Response GetQueuePresets(Context& api, const Request& request);
 /// Lets a dead letter's name be used again, so that an edited task can be created with that name.
 /// The queue would otherwise reject that task as a duplicate.
-void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond);
-void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond);
-void PurgeQueue(Context& api, const Request& request, const Respond& respond);
+AsyncResponse FreeDeadLetterName(Context& api, const Request& request, Steps& steps);
+AsyncResponse DeleteEmptyQueue(Context& api, const Request& request, Steps& steps);
+AsyncResponse PurgeQueue(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

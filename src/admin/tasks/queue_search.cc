@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/tasks/queue_search.h"
 
-#include <memory>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -23,15 +23,13 @@ bool HasFilters(const TaskSelection& selection) {
          selection.before != absl::InfiniteFuture();
 }
 
-/// One call of a search. Its callbacks keep it alive.
-class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
+/// One call of a search, which fills one page.
+class QueueSearch {
  public:
-  using Done = std::function<void(responses::SearchedTasks)>;
-
-  QueueSearch(const Context& api, const Request& request, SearchQuery query,
-              const SearchProgress& progress, Respond respond, Done done)
-      : api_(api),
-        query_(std::move(query)),
+  QueueSearch(const Context& api, const Request& request, Steps& steps, const SearchQuery& query,
+              const SearchProgress& progress)
+      : steps_(steps),
+        query_(query),
         scope_{.is_history_only = query_.is_history_only,
                .may_read_dead_letters =
                    Allows(api, request, "sluice.deadLetters.list", queue().ToString()),
@@ -40,15 +38,32 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
                .has_filters = HasFilters(query_.selection)},
         responses_(ResponseAccessOf(api, request, queue().ToString())),
         text_(queue(), query_.text, scope_.may_read_bodies),
-        respond_(std::move(respond)),
-        done_(std::move(done)),
         progress_(progress) {}
 
-  void Begin() { Read(engine::GetQueue{queue()}, &QueueSearch::OnQueue); }
+  AsyncOr<responses::SearchedTasks> Run() {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto found,
+                               co_await steps_.Run<core::Queue>(engine::GetQueue{queue()}));
+    targets_ = found.config.targets;
+    for (std::size_t count = 0; MoveToNextPlace() && !is_page_full_ && count < kSearchStepsPerCall;
+         ++count) {
+      const SearchPosition first = progress_.next;
+      if (first.place == SearchPlace::kWaiting) {
+        SLUICE_CO_RETURN_IF_ERROR(co_await SearchWaitingTasks(first));
+      } else if (first.place == SearchPlace::kDeadLetters) {
+        SLUICE_CO_RETURN_IF_ERROR(co_await SearchDeadLetters(first));
+      } else {
+        SLUICE_CO_RETURN_IF_ERROR(co_await SearchHistory(first));
+      }
+      candidates_.clear();
+    }
+    page_.now = TimeText(steps_.now());
+    page_.searched.bodies = scope_.may_read_bodies;
+    page_.searched.summary = DescribeSearch(progress_, scope_, page_.searched);
+    if (!progress_.is_done()) page_.next_page_token = progress_.ToToken();
+    co_return std::move(page_);
+  }
 
  private:
-  using Replies = std::vector<engine::Reply>;
-
   /// A task that belongs on the page, unless a second look at it says otherwise.
   struct Candidate {
     responses::Task task;
@@ -56,23 +71,16 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     bool needs_second_look = false;
   };
 
-  void OnQueue(const core::Queue& found) {
-    targets_ = found.config.targets;
-    Step();
-  }
-
-  void Step() {
+  /// Skips the places outside the scope, and begins the second pass after the first. Returns false
+  /// once the search is complete.
+  bool MoveToNextPlace() {
     SearchPosition& next = progress_.next;
     if (progress_.is_done() && progress_.is_first_pass) {
       progress_.is_first_pass = false;
       next = progress_.first_partial_match;
     }
     while (!scope_.Includes(next.place)) next = next.NextPlace();
-    if (progress_.is_done() || is_page_full_ || step_count_ == kSearchStepsPerCall) return Finish();
-    ++step_count_;
-    if (next.place == SearchPlace::kWaiting) return ReadWaitingTasks(next);
-    if (next.place == SearchPlace::kDeadLetters) return ReadDeadLetters(next);
-    ReadEntries(next);
+    return !progress_.is_done();
   }
 
   /// Returns how the task at `position` matches, if it belongs on this page. If the page has no
@@ -97,16 +105,10 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     if (!is_page_full_) progress_.next = next.number != 0 ? next : next.NextPlace();
   }
 
-  // --- Waiting tasks ---
-
-  void ReadWaitingTasks(const SearchPosition& first) {
-    const core::Sequence after = first.number == 0 ? 0 : first.number - 1;
-    Read(engine::ListTasks{queue(), after, kWaitingTasksPerSearchStep},
-         &QueueSearch::OnWaitingTasks);
-  }
-
-  void OnWaitingTasks(const engine::TaskPage& page) {
-    SearchPosition position = progress_.next;
+  AsyncStatus SearchWaitingTasks(SearchPosition position) {
+    const core::Sequence after = position.number == 0 ? 0 : position.number - 1;
+    const engine::ListTasks list{queue(), after, kWaitingTasksPerSearchStep};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps_.Run<engine::TaskPage>(list));
     std::vector<engine::Command> explanations;
     for (const core::Task& task : page.tasks) {
       const core::TaskBody& body = *task.body;
@@ -120,63 +122,54 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     }
     position.number = page.next_after == 0 ? 0 : page.next_after + 1;
     Advance(position);
-    LookAgain(std::move(explanations), &QueueSearch::OnExplanations);
-  }
 
-  void OnExplanations(const Replies& replies) {
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (!replies[i].ok()) continue;  // The task has just ended, so a later place has it.
-      const auto& explanation = std::get<core::Explanation>(*replies[i]);
+    const Replies replies = co_await steps_.RunAll(std::move(explanations));
+    SLUICE_CO_RETURN_IF_ERROR(FirstErrorExceptNotFound(replies));
+    for (auto [candidate, reply] : std::views::zip(candidates_, replies)) {
+      if (!reply.ok()) continue;  // The task has just ended, so a later place has it.
+      const auto& explanation = std::get<core::Explanation>(*reply);
       const core::TaskBody& body = *explanation.task.body;
-      responses::Task task = TaskResponse({queue(), body.task_id}, explanation, now(), responses_);
+      responses::Task task =
+          TaskResponse({queue(), body.task_id}, explanation, steps_.now(), responses_);
       task.key = KeyOf(body);
-      Add(std::move(task), std::move(candidates_[i].match));
+      Add(std::move(task), std::move(candidate.match));
     }
+    co_return Status();
   }
 
-  // --- Dead letters ---
-
-  void ReadDeadLetters(const SearchPosition& first) {
+  AsyncStatus SearchDeadLetters(SearchPosition first) {
     engine::ListDeadLetters list{queue(), {.count_max = kLettersPerScanStep, .key = key()}};
     if (first.number != 0) list.selection.after = {first.time, first.number - 1};
-    Read(std::move(list), &QueueSearch::OnDeadLetters);
-  }
-
-  void OnDeadLetters(const core::DeadLetterStep& step) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto step, co_await steps_.Run<core::DeadLetterStep>(list));
     for (const core::DeadLetter& letter : step.letters) {
       const core::TaskBody& body = *letter.task.body;
       std::optional<responses::TextMatch> match = Visit(
           SearchedParts::Of(body), {SearchPlace::kDeadLetters, body.sequence, letter.end_time});
       if (is_page_full_) break;
       if (!match) continue;
-      responses::Task task = ExplainDeadLetter(queue(), letter, now(), responses_);
+      responses::Task task = ExplainDeadLetter(queue(), letter, steps_.now(), responses_);
       task.key = KeyOf(body);
       Add(std::move(task), *std::move(match));
     }
     SearchPosition next{SearchPlace::kDeadLetters};
     if (step.next) next = {next.place, step.next->sequence + 1, step.next->end_time};
     Advance(next);
-    Step();
+    co_return Status();
   }
 
-  // --- The history ---
-
-  void ReadEntries(const SearchPosition& first) {
+  AsyncStatus SearchHistory(SearchPosition position) {
     const TaskSelection& selection = query_.selection;
-    Read(engine::ReadHistory{{.queues = {queue()},
-                              .key = key(),
-                              .end = selection.outcome,
-                              .from = selection.from,
-                              .before = selection.before,
-                              .first = first.number == 0 ? engine::kHistoryNumberMax : first.number,
-                              .count_max = kEntriesPerSearchStep}},
-         &QueueSearch::OnEntries);
-  }
-
-  void OnEntries(const engine::HistoryPage& page) {
+    const engine::ReadHistory read{
+        {.queues = {queue()},
+         .key = key(),
+         .end = selection.outcome,
+         .from = selection.from,
+         .before = selection.before,
+         .first = position.number == 0 ? engine::kHistoryNumberMax : position.number,
+         .count_max = kEntriesPerSearchStep}};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps_.Run<engine::HistoryPage>(read));
     page_.searched.history_enabled = page.is_enabled;
     if (page.kept_since) page_.searched.kept_since = TimeText(*page.kept_since);
-    SearchPosition position = progress_.next;
     std::vector<engine::Command> lookups;
     for (const engine::HistoryRow& row : page.rows) {
       const core::HistoryEntry& entry = row.entry;
@@ -196,16 +189,16 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     }
     position.number = page.next;
     Advance(position);
-    LookAgain(std::move(lookups), &QueueSearch::OnLettersOfEntries);
-  }
 
-  /// A dead letter also has an entry in the history, but the search lists the task only once.
-  void OnLettersOfEntries(const Replies& replies) {
+    // A dead letter also has an entry in the history, but the search lists the task only once.
+    const Replies replies = co_await steps_.RunAll(std::move(lookups));
+    SLUICE_CO_RETURN_IF_ERROR(FirstErrorExceptNotFound(replies));
     auto reply = replies.begin();
     for (Candidate& entry : candidates_) {
       if (entry.needs_second_look && HasListedLetter(*reply++)) continue;
       Add(std::move(entry.task), std::move(entry.match));
     }
+    co_return Status();
   }
 
   [[nodiscard]] bool HasListedLetter(const engine::Reply& reply) const {
@@ -216,8 +209,6 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     return text_.ExactMatch(letter) || (!progress_.is_first_pass && text_.PartialMatch(letter));
   }
 
-  // --- The page ---
-
   void Add(responses::Task task, responses::TextMatch match) {
     task.now.reset();
     if (match.field == "WEBHOOK_ID") task.webhook_id = text_.text();
@@ -225,51 +216,19 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
     page_.tasks.push_back(std::move(task));
   }
 
-  void Finish() {
-    page_.now = TimeText(now());
-    page_.searched.bodies = scope_.may_read_bodies;
-    page_.searched.summary = DescribeSearch(progress_, scope_, page_.searched);
-    if (!progress_.is_done()) page_.next_page_token = progress_.ToToken();
-    done_(std::move(page_));
-  }
-
-  template <typename Result>
-  void Read(engine::Command command, void (QueueSearch::*next)(const Result&)) {
-    SubmitOne<Result>(
-        api_, std::move(command), respond_,
-        [self = shared_from_this(), next](const Result& result) { (*self.*next)(result); });
-  }
-
-  /// Asks the engine about the candidates, lets `add` put them on the page, and takes the next
-  /// step. `add` gets no error other than NOT_FOUND.
-  void LookAgain(std::vector<engine::Command> commands, void (QueueSearch::*add)(const Replies&)) {
-    SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(commands),
-              [self = shared_from_this(), add](const Replies& replies) {
-                const Status error = FirstErrorExceptNotFound(replies);
-                if (!error.ok()) return self->respond_(ErrorResponse(error));
-                (*self.*add)(replies);
-                self->candidates_.clear();
-                self->Step();
-              });
-  }
-
   [[nodiscard]] const QueueName& queue() const { return query_.selection.queue; }
   [[nodiscard]] const std::string& key() const { return query_.selection.key; }
-  [[nodiscard]] Time now() const { return api_.parts.engine->now(); }
   [[nodiscard]] std::string KeyOf(const core::TaskBody& task) const {
     return core::NamedKeyOf(task.request, targets_);
   }
 
-  const Context& api_;
-  const SearchQuery query_;
+  Steps& steps_;
+  const SearchQuery& query_;
   const SearchScope scope_;
   const ResponseAccess responses_;
   const SearchText text_;
-  const Respond respond_;
-  const Done done_;
   core::QueueTargets targets_;
   SearchProgress progress_;
-  std::size_t step_count_ = 0;
   bool is_page_full_ = false;
   std::vector<Candidate> candidates_;  // of the current step
   responses::SearchedTasks page_;
@@ -290,19 +249,18 @@ StatusOr<SearchQuery> ParseSearchRequest(std::string_view body) {
 
 }  // namespace
 
-void SearchQueue(const Context& api, const Request& request, SearchQuery query,
-                 const Respond& respond, std::function<void(responses::SearchedTasks)> done) {
-  const StatusOr<SearchProgress> progress = SearchProgress::FromToken(query.selection.page_token);
-  if (!progress.ok()) return respond(ErrorResponse(progress.status()));
-  std::make_shared<QueueSearch>(api, request, std::move(query), *progress, respond, std::move(done))
-      ->Begin();
+AsyncOr<responses::SearchedTasks> SearchQueue(const Context& api, const Request& request,
+                                              Steps& steps, const SearchQuery& query) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto progress,
+                             SearchProgress::FromToken(query.selection.page_token));
+  QueueSearch search(api, request, steps, query, progress);
+  co_return co_await search.Run();
 }
 
-void SearchTasks(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<SearchQuery> query = ParseSearchRequest(request.body);
-  if (!query.ok()) return respond(ErrorResponse(query.status()));
-  SearchQueue(api, request, *std::move(query), respond,
-              [respond](const responses::SearchedTasks& page) { respond(OkResponse(page)); });
+AsyncResponse SearchTasks(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const SearchQuery query, ParseSearchRequest(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await SearchQueue(api, request, steps, query));
+  co_return OkResponse(page);
 }
 
 }  // namespace sluice::admin::handlers

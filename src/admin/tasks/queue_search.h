@@ -10,7 +10,6 @@
 // Threading, ownership and failure: the rules in handlers.h apply.
 
 #include <cstddef>
-#include <functional>
 #include <string>
 
 #include "admin/handlers.h"
@@ -31,12 +30,11 @@ struct SearchQuery {
   bool is_history_only = false;
 };
 
-/// Runs one call of a search with the permissions of the request's caller. Passes the page to
-/// `done`, or an error to `respond`.
-void SearchQueue(const Context& api, const Request& request, SearchQuery query,
-                 const Respond& respond, std::function<void(responses::SearchedTasks)> done);
+/// Runs one call of a search with the permissions of the request's caller.
+AsyncOr<responses::SearchedTasks> SearchQueue(const Context& api, const Request& request,
+                                              Steps& steps, const SearchQuery& query);
 
 /// Handles `tasks:search`.
-void SearchTasks(Context& api, const Request& request, const Respond& respond);
+AsyncResponse SearchTasks(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

@@ -15,6 +15,7 @@
 
 #include "access/authenticator.h"
 #include "admin/tasks/history_handlers.h"
+#include "admin/testing/run_call.h"
 #include "engine/testing/fake_engine.h"
 #include "env/executor.h"
 
@@ -46,7 +47,7 @@ class QueueSearchTest : public ::testing::Test {
     engine_.explanations[{queue_, id}] = {engine_.tasks.back(), {}};
   }
 
-  Json Call(handlers::Deferred handler, Json body, access::PermissionSet permissions) {
+  Json Call(handlers::Stepped handler, Json body, access::PermissionSet permissions) {
     auto caller = std::make_shared<access::Caller>();
     caller->identity.member = "user:ann@example.com";
     const access::Binding binding{
@@ -60,10 +61,7 @@ class QueueSearchTest : public ::testing::Test {
     parts.engine = &engine_;
     parts.worker = &inline_;
     handlers::Context api(parts);
-    Json response;
-    handler(api, request,
-            [&](const net::HttpResponse& sent) { response = Json::parse(sent.body); });
-    return response;
+    return Json::parse(RunCall(engine_, std::bind_front(handler, std::ref(api), request)).body);
   }
   Json Search(Json body, access::PermissionSet permissions) {
     return Call(&handlers::SearchTasks, std::move(body), permissions);

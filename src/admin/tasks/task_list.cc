@@ -2,13 +2,12 @@
 #include "admin/tasks/task_list.h"
 
 #include <algorithm>
-#include <memory>
+#include <ranges>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "admin/explain/ended_task.h"
-#include "admin/submit_all.h"
 #include "base/redact.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -48,87 +47,30 @@ responses::TaskPage CompletedPage(const TaskListRequest& request,
   return result;
 }
 
-void ListCompleted(const TaskListRequest& request, engine::Engine& engine, env::Executor& worker,
-                   const Respond& respond) {
-  SubmitAll(engine, worker, Commands(engine::ListCompletedTasks{request.queue}),
-            [&engine, request, respond](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              const auto& tasks = std::get<std::vector<core::CompletedTask>>(*replies[0]);
-              respond(OkResponse(CompletedPage(request, tasks, engine.now())));
-            });
-}
-
-/// A running call. Its callbacks keep it alive.
-class RunningList : public std::enable_shared_from_this<RunningList> {
- public:
-  RunningList(TaskListRequest request, engine::Engine& engine, env::Executor& worker,
-              Respond respond)
-      : request_(std::move(request)),
-        engine_(engine),
-        worker_(worker),
-        respond_(std::move(respond)) {}
-
-  void Step() {
-    engine_.Submit(engine::ListTasks{request_.queue, request_.after, kTasksPerStep},
-                   [self = shared_from_this()](engine::Reply reply) {
-                     const auto shared = std::make_shared<engine::Reply>(std::move(reply));
-                     self->worker_.Post([self, shared] { self->OnPage(*shared); });
-                   });
-  }
-
- private:
-  void OnPage(const engine::Reply& reply) {
-    if (!reply.ok()) return respond_(ErrorResponse(reply.status()));
-    const auto& page = std::get<engine::TaskPage>(*reply);
-    const Time now = engine_.now();
-    request_.after = page.next_after;
+/// Returns the selected tasks for one page. Advances `request.after` to where the next page begins,
+/// or sets it to 0 if there is none.
+AsyncOr<std::vector<TaskName>> FindListedTasks(Steps& steps, TaskListRequest& request) {
+  std::vector<TaskName> names;
+  std::size_t read_count = 0;
+  do {
+    const engine::ListTasks list{request.queue, request.after, kTasksPerStep};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::TaskPage>(list));
+    const Time now = steps.now();
+    request.after = page.next_after;
     for (const core::Task& task : page.tasks) {
-      ++read_count_;
-      if (!IsSelected(request_, task, now)) continue;
-      names_.push_back({request_.queue, task.body->task_id});
-      if (names_.size() == request_.page_size) {
+      if (!IsSelected(request, task, now)) continue;
+      names.push_back({request.queue, task.body->task_id});
+      if (names.size() == request.page_size) {
         const bool is_last = &task == &page.tasks.back() && page.next_after == 0;
-        request_.after = is_last ? 0 : task.body->sequence;
-        return Explain();
+        request.after = is_last ? 0 : task.body->sequence;
+        co_return names;
       }
     }
     // An empty page has read many tasks that ended; it counts as a full one.
-    if (page.tasks.empty()) read_count_ += kTasksPerStep;
-    if (request_.after == 0 || read_count_ >= kTasksReadMax) return Explain();
-    Step();
-  }
-
-  void Explain() {
-    std::vector<engine::Command> commands;
-    commands.reserve(names_.size());
-    for (const TaskName& name : names_) commands.emplace_back(engine::ExplainTask{name});
-    SubmitAll(engine_, worker_, std::move(commands),
-              [self = shared_from_this()](const std::vector<engine::Reply>& replies) {
-                self->respond_(OkResponse(self->PageOf(replies)));
-              });
-  }
-
-  [[nodiscard]] responses::TaskPage PageOf(const std::vector<engine::Reply>& replies) const {
-    const Time now = engine_.now();
-    responses::TaskPage page{.now = TimeText(now)};
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (!replies[i].ok()) continue;  // it ended meanwhile
-      responses::Task row = TaskResponse(names_[i], std::get<core::Explanation>(*replies[i]), now,
-                                         request_.responses);
-      row.now.reset();
-      page.tasks.push_back(std::move(row));
-    }
-    if (request_.after != 0) page.next_page_token = std::to_string(request_.after);
-    return page;
-  }
-
-  TaskListRequest request_;
-  engine::Engine& engine_;
-  env::Executor& worker_;
-  const Respond respond_;
-  std::vector<TaskName> names_;  // of the selected tasks
-  std::size_t read_count_ = 0;
-};
+    read_count += page.tasks.empty() ? kTasksPerStep : page.tasks.size();
+  } while (request.after != 0 && read_count < kTasksReadMax);
+  co_return names;
+}
 
 }  // namespace
 
@@ -156,14 +98,28 @@ StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
   return request;
 }
 
-void ListTasks(std::string_view body, engine::Engine& engine, env::Executor& worker,
-               const Respond& respond, ResponseAccess responses) {
-  StatusOr<TaskListRequest> request = TaskListRequest::Parse(body);
-  if (!request.ok()) return respond(ErrorResponse(request.status()));
-  if (request->state == TaskState::kCompleted)
-    return ListCompleted(*request, engine, worker, respond);
-  request->responses = responses;
-  std::make_shared<RunningList>(*std::move(request), engine, worker, respond)->Step();
+AsyncResponse ListTasks(Steps& steps, std::string_view body, ResponseAccess responses) {
+  SLUICE_CO_ASSIGN_OR_RETURN(TaskListRequest request, TaskListRequest::Parse(body));
+  if (request.state == TaskState::kCompleted) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto tasks,
+                               co_await steps.Run<std::vector<core::CompletedTask>>(
+                                   engine::ListCompletedTasks{request.queue}));
+    co_return OkResponse(CompletedPage(request, tasks, steps.now()));
+  }
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto names, co_await FindListedTasks(steps, request));
+  std::vector<engine::Command> commands;
+  commands.reserve(names.size());
+  for (const TaskName& name : names) commands.emplace_back(engine::ExplainTask{name});
+  const Replies replies = co_await steps.RunAll(std::move(commands));
+  const Time now = steps.now();
+  responses::TaskPage page{.now = TimeText(now)};
+  for (const auto& [name, reply] : std::views::zip(names, replies)) {
+    if (!reply.ok()) continue;  // it ended meanwhile
+    page.tasks.push_back(TaskResponse(name, std::get<core::Explanation>(*reply), now, responses));
+    page.tasks.back().now.reset();
+  }
+  if (request.after != 0) page.next_page_token = std::to_string(request.after);
+  co_return OkResponse(page);
 }
 
 }  // namespace sluice::admin

@@ -8,10 +8,7 @@
 // One call reads only a bounded number of tasks, on the threads that the engine has for reading the
 // store. A page can therefore be short or even empty without being the last page.
 //
-// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
-// `respond` runs immediately on the calling thread.
-// Ownership: the engine and the worker must stay alive until the response is sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 #include <optional>
@@ -20,12 +17,10 @@
 
 #include "admin/explain/response.h"
 #include "admin/explain/task.h"
-#include "admin/json_response.h"
+#include "admin/steps.h"
 #include "admin/text_filter.h"
 #include "base/names.h"
 #include "core/tasks/types.h"
-#include "engine/engine.h"
-#include "env/executor.h"
 
 namespace sluice::admin {
 
@@ -43,13 +38,12 @@ struct TaskListRequest {
   /// The sequence number after which the page begins. When completed tasks are listed, this is the
   /// number of rows on earlier pages instead.
   core::Sequence after = 0;
-  ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<TaskListRequest> Parse(std::string_view body);
 };
 
-void ListTasks(std::string_view body, engine::Engine& engine, env::Executor& worker,
-               const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied);
+AsyncResponse ListTasks(Steps& steps, std::string_view body,
+                        ResponseAccess responses = ResponseAccess::kDenied);
 
 }  // namespace sluice::admin

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "admin/testing/run_call.h"
 #include "engine/testing/fake_engine.h"
-#include "env/executor.h"
 
 namespace sluice::admin {
 namespace {
@@ -43,10 +43,8 @@ class TaskListTest : public ::testing::Test {
       engine_.explanations[{kListedQueue, task.body->task_id}] = {task, {}};
     }
     request["queue"] = kListedQueue.ToString();
-    Json response;
-    ListTasks(request.dump(), engine_, inline_,
-              [&](const net::HttpResponse& sent) { response = Json::parse(sent.body); });
-    return response;
+    const std::string body = request.dump();
+    return Json::parse(RunCall(engine_, [&](Steps& steps) { return ListTasks(steps, body); }).body);
   }
   static std::vector<std::string> Ids(const Json& response) {
     std::vector<std::string> ids;
@@ -57,7 +55,6 @@ class TaskListTest : public ::testing::Test {
     return ids;
   }
 
-  env::InlineExecutor inline_;
   engine::testing::FakeEngine engine_;
 };
 

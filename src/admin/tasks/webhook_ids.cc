@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "admin/bulk/batch.h"
-#include "admin/submit_all.h"
 #include "base/sluice_headers.h"
 #include "core/tasks/flows/queue_options.h"
 #include "dispatch/webhook_signature.h"
@@ -63,13 +62,9 @@ StatusOr<std::vector<engine::Command>> ParseWebhookIdsRequest(std::string_view b
 
 }  // namespace
 
-void GetWebhookIds(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<std::vector<engine::Command>> commands = ParseWebhookIdsRequest(request.body);
-  if (!commands.ok()) return respond(ErrorResponse(commands.status()));
-  SubmitAll(*api.parts.engine, *api.parts.worker, *std::move(commands),
-            [respond](const std::vector<engine::Reply>& replies) {
-              respond(WebhookIdsResponse(replies));
-            });
+AsyncResponse GetWebhookIds(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(auto commands, ParseWebhookIdsRequest(request.body));
+  co_return WebhookIdsResponse(co_await steps.RunAll(std::move(commands)));
 }
 
 }  // namespace sluice::admin::handlers

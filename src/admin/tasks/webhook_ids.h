@@ -12,6 +12,6 @@
 
 namespace sluice::admin::handlers {
 
-void GetWebhookIds(Context& api, const Request& request, const Respond& respond);
+AsyncResponse GetWebhookIds(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers
