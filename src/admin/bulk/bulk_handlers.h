@@ -12,17 +12,16 @@
 
 namespace sluice::admin::handlers {
 
-void SelectTasks(Context& api, const Request& request, const Respond& respond);
-void DeleteTasks(Context& api, const Request& request, const Respond& respond);
-void ExpediteTasks(Context& api, const Request& request, const Respond& respond);
-void ReplayTasks(Context& api, const Request& request, const Respond& respond);
+AsyncResponse SelectTasks(Context& api, const Request& request, Steps& steps);
+AsyncResponse DeleteTasks(Context& api, const Request& request, Steps& steps);
+AsyncResponse ExpediteTasks(Context& api, const Request& request, Steps& steps);
+AsyncResponse ReplayTasks(Context& api, const Request& request, Steps& steps);
 
-/// Counts the history entries in `ids` that were already copied under `replay_id`, and passes the
-/// count to `then`. A replay skips these entries, so that repeating its calls makes no second
-/// copies. The `replay_id` identifies one replay across its calls. Changes nothing. Errors go to
-/// `respond`.
-void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
-                         const std::vector<std::string>& ids, const Respond& respond,
-                         std::function<void(std::uint64_t)> then);
+/// Counts the history entries in `ids` that were already copied under `replay_id`. A replay skips
+/// these entries, so that repeating its calls makes no second copies. The `replay_id` identifies
+/// one replay across its calls. Changes nothing.
+AsyncOr<std::uint64_t> CountEarlierReplays(Steps& steps, const QueueName& queue,
+                                           const std::string& replay_id,
+                                           const std::vector<std::string>& ids);
 
 }  // namespace sluice::admin::handlers

@@ -3,139 +3,15 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <ranges>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "admin/submit_all.h"
 #include "core/tasks/names/task_id.h"
 
 namespace sluice::admin::handlers {
-namespace {
-
-/// A running search, whose steps are defined in order. Its callbacks keep it alive. It looks at the
-/// dead letters, the queue and the history in the order in which a redriven task moves through
-/// them, so that it misses no task that moves meanwhile.
-class RedriveSearch : public std::enable_shared_from_this<RedriveSearch> {
- public:
-  RedriveSearch(const Context& api, Respond respond,
-                std::function<void(const UnreplayedFailures&)> then)
-      : api_(api), respond_(std::move(respond)), then_(std::move(then)) {}
-
-  void Begin(const engine::HistoryPage& page) {
-    core::DeadLetterSelection letters{.only_finds_missing = true};
-    for (const engine::HistoryRow& row : page.rows) {
-      const core::HistoryEntry& entry = row.entry;
-      if (entry.end != core::TaskEnd::kExhausted && entry.end != core::TaskEnd::kExpired) continue;
-      queue_ = row.queue;
-      letters.sequences.push_back(entry.sequence);
-      failures_.push_back({row.number, entry.sequence, {entry.task_id}});
-    }
-    if (failures_.empty()) return then_(result_);
-    Submit(Commands(engine::ListDeadLetters{queue_, std::move(letters)}),
-           &RedriveSearch::OnLetters);
-  }
-
- private:
-  using Replies = std::vector<engine::Reply>;
-
-  struct Failure {
-    engine::HistoryNumber number = 0;
-    core::Sequence sequence = 0;
-    std::vector<std::string> ids;  // its own, and those that redrives have given it
-  };
-
-  /// A redrive replaces only a generated id, and records the new id as a copy of the old one.
-  static bool MayBeRenamed(const Failure& failure) {
-    return failure.ids.front().size() == core::kGeneratedIdLength;
-  }
-
-  void OnLetters(const Replies& replies) {
-    if (!replies[0].ok()) return respond_(ErrorResponse(replies[0].status()));
-    const auto& not_found = std::get<core::DeadLetterStep>(*replies[0]).not_found;
-    const std::set<core::Sequence> gone(not_found.begin(), not_found.end());
-    std::vector<engine::Command> searches;
-    for (const Failure& failure : failures_) {
-      if (!gone.contains(failure.sequence)) {
-        result_.emplace(failure.number, WhyNotReplayed::kIsDeadLetter);
-      } else if (MayBeRenamed(failure)) {
-        searches.emplace_back(engine::ReadHistory{
-            {.queues = {queue_}, .task_ids = failure.ids, .finds_copies = true}});
-      }
-    }
-    std::erase_if(failures_, [this](const Failure& each) { return result_.contains(each.number); });
-    if (failures_.empty()) return then_(result_);
-    Submit(std::move(searches), &RedriveSearch::OnCopies);
-  }
-
-  void OnCopies(const Replies& replies) {
-    auto reply = replies.begin();
-    for (Failure& failure : failures_) {
-      if (MayBeRenamed(failure)) {
-        if (!reply->ok()) return respond_(ErrorResponse(reply->status()));
-        for (const TaskName& copy : std::get<engine::HistoryPage>(**reply++).copies) {
-          if (!copy.task_id.contains(core::kReplayMark)) failure.ids.push_back(copy.task_id);
-        }
-      }
-      ids_.insert(failure.ids.begin(), failure.ids.end());
-    }
-    std::vector<engine::Command> lookups;
-    lookups.reserve(ids_.size());
-    for (const std::string& id : ids_) lookups.emplace_back(engine::GetTask{{queue_, id}});
-    Submit(std::move(lookups), &RedriveSearch::OnWaitingTasks);
-  }
-
-  void OnWaitingTasks(const Replies& replies) {
-    for (const engine::Reply& reply : replies) {
-      if (absl::IsNotFound(reply.status())) continue;
-      if (!reply.ok()) return respond_(ErrorResponse(reply.status()));
-      const core::TaskBody& task = *std::get<core::Task>(*reply).body;
-      latest_[task.task_id] = task.sequence;
-    }
-    Submit(
-        Commands(engine::ReadHistory{{.queues = {queue_}, .task_ids = {ids_.begin(), ids_.end()}}}),
-        &RedriveSearch::OnFinishedTasks);
-  }
-
-  void OnFinishedTasks(const Replies& replies) {
-    if (!replies[0].ok()) return respond_(ErrorResponse(replies[0].status()));
-    for (const engine::HistoryRow& row : std::get<engine::HistoryPage>(*replies[0]).rows)
-      latest_.try_emplace(row.entry.task_id, row.entry.sequence);
-    for (const Failure& failure : failures_) {
-      const auto is_later = [&](const std::string& id) { return latest_[id] > failure.sequence; };
-      if (std::ranges::any_of(failure.ids, is_later))
-        result_.emplace(failure.number, WhyNotReplayed::kWasRedriven);
-    }
-    then_(result_);
-  }
-
-  void Submit(std::vector<engine::Command> commands, void (RedriveSearch::*next)(const Replies&)) {
-    if (commands.empty()) return (this->*next)({});
-    SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(commands),
-              std::bind_front(next, shared_from_this()));
-  }
-
-  const Context& api_;
-  const Respond respond_;
-  const std::function<void(const UnreplayedFailures&)> then_;
-  QueueName queue_;
-  std::vector<Failure> failures_;                 // after OnLetters, those without a dead letter
-  std::set<std::string> ids_;                     // of all of these
-  std::map<std::string, core::Sequence> latest_;  // the last task that has had each id
-  UnreplayedFailures result_;
-};
-
-}  // namespace
-
-void FindUnreplayedFailures(const Context& api, const engine::HistoryPage& page,
-                            const Respond& respond,
-                            std::function<void(const UnreplayedFailures&)> then) {
-  std::make_shared<RedriveSearch>(api, respond, std::move(then))->Begin(page);
-}
-
 namespace {
 
 struct FailedEntry {

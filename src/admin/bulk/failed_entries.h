@@ -8,15 +8,12 @@
 // once it ends. So a replay may copy a failure only if it has neither a dead letter nor such a
 // successor. That needs no lock, because an entry never gets its dead letter back.
 //
-// Threading: any thread may call the function. The callback runs on the worker (a shared thread
-// pool), or at once.
-// Failure: errors go to `respond`.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstdint>
-#include <functional>
 #include <map>
 
-#include "admin/handlers.h"
+#include "admin/steps.h"
 #include "engine/history_query.h"
 
 namespace sluice::admin::handlers {
@@ -32,8 +29,5 @@ using UnreplayedFailures = std::map<engine::HistoryNumber, WhyNotReplayed>;
 
 /// Finds the entries of `page` that a replay must not copy. All must belong to one queue.
 AsyncOr<UnreplayedFailures> FindUnreplayedFailures(Steps& steps, const engine::HistoryPage& page);
-void FindUnreplayedFailures(const Context& api, const engine::HistoryPage& page,
-                            const Respond& respond,
-                            std::function<void(const UnreplayedFailures&)> then);
 
 }  // namespace sluice::admin::handlers

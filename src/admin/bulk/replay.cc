@@ -4,7 +4,7 @@
 // and the replay's id. A repeated call therefore finds it in the queue or, once the reservation of
 // the name has ended, in the history, which keeps it longer than the original.
 
-#include <map>
+#include <functional>
 #include <set>
 
 #include "admin/audit.h"
@@ -74,125 +74,93 @@ Status RefuseReplay(const std::string& task_id, WhyNotReplayed why) {
       task_id);
 }
 
-/// A running request, which takes the oldest entries first. Its callbacks keep it alive.
-class Replay : public std::enable_shared_from_this<Replay> {
- public:
-  /// With `counted`, it only counts the tasks that it would skip.
-  Replay(const Context& api, ReplayRequest request, Respond respond,
-         std::function<void(std::uint64_t)> counted = nullptr)
-      : api_(api),
-        request_(std::move(request)),
-        requested_(request_.numbers.size()),
-        respond_(std::move(respond)),
-        counted_(std::move(counted)) {}
-
-  void Step() {
-    if (request_.numbers.empty()) {
-      if (counted_) return counted_(result_.skipped);
-      result_.missing = requested_ - result_.changed - result_.skipped;
-      return Finish(OkResponse(result_));
+/// Returns the command that copies the entries of `page`, or the reason why one must not be copied.
+StatusOr<engine::AddTasks> CopiesOf(const ReplayRequest& request, const engine::HistoryPage& page,
+                                    const UnreplayedFailures& failures) {
+  engine::AddTasks add{.queue = request.queue};
+  for (const engine::HistoryRow& row : page.rows) {
+    if (const auto failure = failures.find(row.number); failure != failures.end())
+      return RefuseReplay(row.entry.task_id, failure->second);
+    if (row.entry.body == nullptr) continue;
+    if (row.entry.end == core::TaskEnd::kDeleted && request.deny_undo) {
+      return request.deny_undo(
+          fmt::format("The task {} was deleted, and a replay would undo that.", row.entry.task_id));
     }
-    engine::HistoryQuery query{.queues = {request_.queue},
-                               .numbers = {request_.numbers.begin(), request_.numbers.end()},
-                               .count_max = kEntriesPerReplayStep};
-    Submit(engine::ReadHistory{std::move(query)}, &Replay::OnOriginals);
+    add.tasks.push_back({.task = ReplayedTask(*row.entry.body, request.replay_id)});
+    add.originals.emplace(add.tasks.back().task.task_id, row.number);
   }
+  return add;
+}
 
- private:
-  void OnOriginals(const engine::HistoryPage& page) {
-    if (counted_) return CopyOriginals(page, {});  // the selection has applied the rule
-    const auto self = shared_from_this();
-    FindUnreplayedFailures(api_, page, std::bind_front(&Replay::Finish, self),
-                           std::bind_front(&Replay::CopyOriginals, self, page));
-  }
-
-  void CopyOriginals(const engine::HistoryPage& page, const UnreplayedFailures& failures) {
-    auto& left = request_.numbers;
+/// Takes the oldest entries first, and adds to `result` as it goes. A dry run only counts the tasks
+/// that it would skip.
+AsyncStatus Replay(Steps& steps, ReplayRequest request, bool is_dry_run,
+                   responses::TasksChanged& result) {
+  for (auto& left = request.numbers; !left.empty();) {
+    const engine::ReadHistory read{{.queues = {request.queue},
+                                    .numbers = {left.begin(), left.end()},
+                                    .count_max = kEntriesPerReplayStep}};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::HistoryPage>(read));
     left.erase(left.begin(), page.next == 0 ? left.end() : left.lower_bound(page.next));
-    engine::HistoryQuery earlier{.queues = {request_.queue}};
-    for (const engine::HistoryRow& row : page.rows) {
-      if (const auto failure = failures.find(row.number); failure != failures.end())
-        return Finish(ErrorResponse(RefuseReplay(row.entry.task_id, failure->second)));
-      if (row.entry.body == nullptr) continue;
-      if (row.entry.end == core::TaskEnd::kDeleted && request_.deny_undo) {
-        return Finish(ErrorResponse(request_.deny_undo(fmt::format(
-            "The task {} was deleted, and a replay would undo that.", row.entry.task_id))));
-      }
-      tasks_.push_back({.task = ReplayedTask(*row.entry.body, request_.replay_id)});
-      earlier.task_ids.push_back(tasks_.back().task.task_id);
-      originals_.emplace(tasks_.back().task.task_id, row.number);
+    UnreplayedFailures failures;
+    if (!is_dry_run) {  // Otherwise, the selection has applied the rule.
+      SLUICE_CO_ASSIGN_OR_RETURN(failures, co_await FindUnreplayedFailures(steps, page));
     }
-    if (tasks_.empty()) return Step();
-    Submit(engine::ReadHistory{std::move(earlier)}, &Replay::OnEarlierReplays);
-  }
+    SLUICE_CO_ASSIGN_OR_RETURN(engine::AddTasks add, CopiesOf(request, page, failures));
+    if (add.tasks.empty()) continue;
 
-  void OnEarlierReplays(const engine::HistoryPage& page) {
-    for (const engine::HistoryRow& row : page.rows) {
-      result_.skipped += std::erase_if(tasks_, [&row](const core::BatchTask& each) {
+    engine::ReadHistory find{{.queues = {request.queue}}};
+    for (const core::BatchTask& each : add.tasks) find.query.task_ids.push_back(each.task.task_id);
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto earlier, co_await steps.Run<engine::HistoryPage>(find));
+    for (const engine::HistoryRow& row : earlier.rows) {
+      result.skipped += std::erase_if(add.tasks, [&row](const core::BatchTask& each) {
         return each.task.task_id == row.entry.task_id;
       });
     }
-    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {}), counted_ != nullptr,
-                            std::exchange(originals_, {})},
-           &Replay::OnAdded);
-  }
 
-  void OnAdded(const std::vector<Status>& outcomes) {
+    add.is_dry_run = is_dry_run;
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto outcomes,
+                               co_await steps.Run<std::vector<Status>>(std::move(add)));
     Status error;
     for (const Status& outcome : outcomes) {
-      if (counted_) {
-        if (absl::IsAlreadyExists(outcome)) ++result_.skipped;
-        continue;
+      if (absl::IsAlreadyExists(outcome)) {
+        ++result.skipped;
+      } else if (!is_dry_run) {
+        ++(outcome.ok() ? result.changed : result.skipped);
+        error.Update(outcome);
       }
-      ++(outcome.ok() ? result_.changed : result_.skipped);
-      if (!absl::IsAlreadyExists(outcome)) error.Update(outcome);
     }
-    if (!error.ok()) return Finish(ErrorResponse(error));
-    Step();
+    SLUICE_CO_RETURN_IF_ERROR(error);
   }
-
-  void Finish(Response response) const {
-    respond_(WithWorkCount(WorkChange::kQueued, result_.changed, std::move(response)));
-  }
-
-  template <typename T>
-  void Submit(engine::Command command, void (Replay::*next)(const T&)) {
-    SubmitOne<T>(api_, std::move(command), std::bind_front(&Replay::Finish, shared_from_this()),
-                 std::bind_front(next, shared_from_this()));
-  }
-
-  const Context& api_;
-  ReplayRequest request_;  // with the numbers that are left
-  const std::uint64_t requested_;
-  const Respond respond_;
-  const std::function<void(std::uint64_t)> counted_;
-  // The copies of the current step, and the entry from which each is made.
-  std::vector<core::BatchTask> tasks_;
-  std::map<std::string, engine::HistoryNumber> originals_;
-  responses::TasksChanged result_;
-};
+  co_return Status();
+}
 
 }  // namespace
 
-void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
-                         const std::vector<std::string>& ids, const Respond& respond,
-                         std::function<void(std::uint64_t)> then) {
-  StatusOr<ReplayRequest> parsed =
-      CheckReplayRequest({.queue = queue.ToString(), .ids = ids, .replay_id = replay_id});
-  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-  std::make_shared<Replay>(api, *std::move(parsed), respond, std::move(then))->Step();
+AsyncOr<std::uint64_t> CountEarlierReplays(Steps& steps, const QueueName& queue,
+                                           const std::string& replay_id,
+                                           const std::vector<std::string>& ids) {
+  const requests::ReplayTasks fields{.queue = queue.ToString(), .ids = ids, .replay_id = replay_id};
+  SLUICE_CO_ASSIGN_OR_RETURN(ReplayRequest parsed, CheckReplayRequest(fields));
+  responses::TasksChanged result;
+  SLUICE_CO_RETURN_IF_ERROR(co_await Replay(steps, std::move(parsed), /*is_dry_run=*/true, result));
+  co_return result.skipped;
 }
 
-void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse ReplayTasks(Context& api, const Request& request, Steps& steps) {
   requests::ReplayTasks fields;
-  const Status status = ParseRequest(request.body, &fields);
-  StatusOr<ReplayRequest> parsed = status.ok() ? CheckReplayRequest(fields) : status;
-  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(ReplayRequest parsed, CheckReplayRequest(fields));
   constexpr std::string_view kCreate = "cloudtasks.tasks.create";
-  if (const std::string queue = parsed->queue.ToString(); !Allows(api, request, kCreate, queue)) {
-    parsed->deny_undo = std::bind_front(Deny, std::cref(api), request, kCreate, queue);
+  if (const std::string queue = parsed.queue.ToString(); !Allows(api, request, kCreate, queue)) {
+    parsed.deny_undo = std::bind_front(Deny, std::cref(api), std::cref(request), kCreate, queue);
   }
-  std::make_shared<Replay>(api, *std::move(parsed), respond)->Step();
+  const std::uint64_t requested = parsed.numbers.size();
+  responses::TasksChanged result;
+  const Status status = co_await Replay(steps, std::move(parsed), /*is_dry_run=*/false, result);
+  result.missing = requested - result.changed - result.skipped;
+  co_return WithWorkCount(WorkChange::kQueued, result.changed,
+                          status.ok() ? OkResponse(result) : ErrorResponse(status));
 }
 
 }  // namespace sluice::admin::handlers

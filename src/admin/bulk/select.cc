@@ -45,26 +45,31 @@ responses::SelectedTasks WaitingIds(const TaskSelection& selection, const engine
   return result;
 }
 
-Status SelectWaiting(const Context& api, const TaskSelection& selection, Time due_after,
-                     const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(const core::Sequence after, selection.Position(0));
-  SubmitOne<engine::TaskPage>(api, engine::ListTasks{selection.queue, after, kTasksPerSelection},
-                              respond, [=](const engine::TaskPage& page) {
-                                respond(OkResponse(WaitingIds(selection, page, due_after)));
-                              });
-  return {};
+AsyncResponse SelectWaiting(Steps& steps, const TaskSelection& selection, Time due_after) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const core::Sequence after, selection.Position(0));
+  const engine::ListTasks list{selection.queue, after, kTasksPerSelection};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::TaskPage>(list));
+  co_return OkResponse(WaitingIds(selection, page, due_after));
 }
 
-/// A redrive skips a dead letter whose name a task has, also one that it has just created.
-void RespondWithDeadLetters(const Context& api, const TaskSelection& selection,
-                            const core::QueueTargets& targets, const core::DeadLetterStep& step,
-                            const Respond& respond) {
+AsyncResponse SelectDeadLetters(Steps& steps, const TaskSelection& selection) {
+  engine::ListDeadLetters list{
+      selection.queue,
+      {.ended_from = selection.from, .ended_before = selection.before, .count_max = kBatchIdsMax}};
+  if (!selection.page_token.empty()) {
+    SLUICE_CO_ASSIGN_OR_RETURN(list.selection.after, ParseDeadLetterCursor(selection.page_token));
+  }
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto queue,
+                             co_await steps.Run<core::Queue>(engine::GetQueue{selection.queue}));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto step, co_await steps.Run<core::DeadLetterStep>(list));
+
+  // A redrive skips a dead letter whose name a task has, also one that it has just created.
   responses::SelectedTasks result{.will_be_skipped = 0};
   std::set<std::string> names;
   std::vector<engine::Command> lookups = Commands(engine::GetQueue{selection.queue});
   for (const core::DeadLetter& letter : step.letters) {
     const core::TaskBody& body = *letter.task.body;
-    if (!selection.Selects(body, targets, letter.end_time)) continue;
+    if (!selection.Selects(body, queue.config.targets, letter.end_time)) continue;
     result.ids.push_back(std::to_string(body.sequence));
     if (!names.insert(body.task_id).second) {
       ++*result.will_be_skipped;
@@ -73,32 +78,12 @@ void RespondWithDeadLetters(const Context& api, const TaskSelection& selection,
     }
   }
   if (step.next) result.next_page_token = PageTokenOf(*step.next);
-  SubmitAll(*api.parts.engine, *api.parts.worker, std::move(lookups),
-            [result, respond](const std::vector<engine::Reply>& replies) mutable {
-              for (const engine::Reply& reply : std::span(replies).subspan(1)) {
-                if (reply.ok()) ++*result.will_be_skipped;
-              }
-              const Status error = FirstErrorExceptNotFound(replies);
-              respond(error.ok() ? OkResponse(result) : ErrorResponse(error));
-            });
-}
-
-Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
-                         const Respond& respond) {
-  engine::ListDeadLetters list{
-      selection.queue,
-      {.ended_from = selection.from, .ended_before = selection.before, .count_max = kBatchIdsMax}};
-  if (!selection.page_token.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(list.selection.after, ParseDeadLetterCursor(selection.page_token));
+  const Replies replies = co_await steps.RunAll(std::move(lookups));
+  SLUICE_CO_RETURN_IF_ERROR(FirstErrorExceptNotFound(replies));
+  for (const engine::Reply& reply : std::span(replies).subspan(1)) {
+    if (reply.ok()) ++*result.will_be_skipped;
   }
-  SubmitOne<core::Queue>(
-      api, engine::GetQueue{selection.queue}, respond, [=, &api](const core::Queue& queue) {
-        SubmitOne<core::DeadLetterStep>(
-            api, list, respond, [=, &api](const core::DeadLetterStep& step) {
-              RespondWithDeadLetters(api, selection, queue.config.targets, step, respond);
-            });
-      });
-  return {};
+  co_return OkResponse(result);
 }
 
 responses::SelectedTasks ReplayableIds(const TaskSelection& selection,
@@ -126,65 +111,56 @@ responses::SelectedTasks ReplayableIds(const TaskSelection& selection,
   return result;
 }
 
-Status SelectFinished(const Context& api, const TaskSelection& selection,
-                      const std::string& replay_id, const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(kBatchIdsMax));
+AsyncResponse SelectFinished(Steps& steps, const TaskSelection& selection,
+                             const std::string& replay_id) {
+  SLUICE_CO_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(kBatchIdsMax));
   if (query.end == core::TaskEnd::kPurged) {
-    return InvalidArgument(
+    co_return InvalidArgument(
         "outcome: purged tasks cannot be replayed, because the history keeps only their number");
   }
   // Without this filter, the page also shows which failed tasks are left out.
   if (query.end == core::TaskEnd::kDone) query.end.reset();
-  const auto finish = [=, &api](responses::SelectedTasks result) {
-    if (replay_id.empty() || result.ids.empty()) return respond(OkResponse(result));
-    CountEarlierReplays(api, selection.queue, replay_id, result.ids, respond,
-                        [result, respond](std::uint64_t count) mutable {
-                          result.will_be_skipped = count;
-                          respond(OkResponse(result));
-                        });
-  };
-  SubmitOne<engine::HistoryPage>(
-      api, engine::ReadHistory{query}, respond, [=, &api](const engine::HistoryPage& page) {
-        if (!page.is_enabled) {
-          return respond(ErrorResponse(
-              FailedPrecondition("this server keeps no history, because its setting "
-                                 "\"history.retention\" or \"history.bytes_max\" is 0")));
-        }
-        if (!query.end) return finish(ReplayableIds(selection, page, {}));
-        FindUnreplayedFailures(api, page, respond, [=](const UnreplayedFailures& failures) {
-          finish(ReplayableIds(selection, page, failures));
-        });
-      });
-  return {};
-}
-
-Status BeginSelection(const Context& api, const Request& request, const Respond& respond) {
-  requests::SelectTasks fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
-  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
-  const StatusOr<std::size_t> index = ParseChoice(fields.action, kBulkActions);
-  if (!index.ok()) return InvalidArgument("action: {}", Message(index.status()));
-  const auto action = static_cast<BulkAction>(*index);
-  const std::string replay_id = fields.replay_id.value_or("");
-  if (action == BulkAction::kReplay) return SelectFinished(api, selection, replay_id, respond);
-  if (!replay_id.empty()) return InvalidArgument("replay_id: only a replay has one");
-  if (selection.outcome) return InvalidArgument("outcome: only a replay selects by outcome");
-  if (action != BulkAction::kRedrive) {
-    const Time due_after =
-        action == BulkAction::kExpedite ? api.parts.engine->now() : absl::InfinitePast();
-    return SelectWaiting(api, selection, due_after, respond);
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page,
+                             co_await steps.Run<engine::HistoryPage>(engine::ReadHistory{query}));
+  if (!page.is_enabled) {
+    co_return FailedPrecondition(
+        "this server keeps no history, because its setting "
+        "\"history.retention\" or \"history.bytes_max\" is 0");
   }
-  SLUICE_RETURN_IF_ERROR(Require(api, request, "sluice.deadLetters.list",
-                                 selection.queue.ToString(),
-                                 "A selection for a redrive lists dead letters."));
-  return SelectDeadLetters(api, selection, respond);
+  UnreplayedFailures failures;
+  if (query.end) {
+    SLUICE_CO_ASSIGN_OR_RETURN(failures, co_await FindUnreplayedFailures(steps, page));
+  }
+  responses::SelectedTasks result = ReplayableIds(selection, page, failures);
+  if (!replay_id.empty() && !result.ids.empty()) {
+    SLUICE_CO_ASSIGN_OR_RETURN(
+        result.will_be_skipped,
+        co_await CountEarlierReplays(steps, selection.queue, replay_id, result.ids));
+  }
+  co_return OkResponse(result);
 }
 
 }  // namespace
 
-void SelectTasks(Context& api, const Request& request, const Respond& respond) {
-  const Status status = BeginSelection(api, request, respond);
-  if (!status.ok()) respond(ErrorResponse(status));
+AsyncResponse SelectTasks(Context& api, const Request& request, Steps& steps) {
+  requests::SelectTasks fields;
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
+  const StatusOr<std::size_t> index = ParseChoice(fields.action, kBulkActions);
+  if (!index.ok()) co_return InvalidArgument("action: {}", Message(index.status()));
+  const auto action = static_cast<BulkAction>(*index);
+  const std::string replay_id = fields.replay_id.value_or("");
+  if (action == BulkAction::kReplay) co_return co_await SelectFinished(steps, selection, replay_id);
+  if (!replay_id.empty()) co_return InvalidArgument("replay_id: only a replay has one");
+  if (selection.outcome) co_return InvalidArgument("outcome: only a replay selects by outcome");
+  if (action != BulkAction::kRedrive) {
+    const Time due_after = action == BulkAction::kExpedite ? steps.now() : absl::InfinitePast();
+    co_return co_await SelectWaiting(steps, selection, due_after);
+  }
+  SLUICE_CO_RETURN_IF_ERROR(Require(api, request, "sluice.deadLetters.list",
+                                    selection.queue.ToString(),
+                                    "A selection for a redrive lists dead letters."));
+  co_return co_await SelectDeadLetters(steps, selection);
 }
 
 }  // namespace sluice::admin::handlers

@@ -25,31 +25,29 @@ StatusOr<std::vector<engine::Command>> CommandsForIds(std::string_view body) {
   return commands;
 }
 
-void ChangeTasks(const Context& api, StatusOr<std::vector<engine::Command>> commands,
-                 WorkChange change, const Respond& respond) {
-  if (!commands.ok()) return respond(ErrorResponse(commands.status()));
-  SubmitAll(*api.parts.engine, *api.parts.worker, *std::move(commands),
-            [change, respond](const std::vector<engine::Reply>& replies) {
-              responses::TasksChanged result;
-              for (const engine::Reply& reply : std::span(replies).subspan(1)) {
-                ++(reply.ok() ? result.changed : result.skipped);
-              }
-              Status error = replies[0].status();
-              error.Update(FirstErrorExceptNotFound(replies));
-              respond(WithWorkCount(change, result.changed,
-                                    error.ok() ? OkResponse(result) : ErrorResponse(error)));
-            });
+AsyncResponse ChangeTasks(Steps& steps, StatusOr<std::vector<engine::Command>> commands,
+                          WorkChange change) {
+  SLUICE_CO_RETURN_IF_ERROR(commands.status());
+  const Replies replies = co_await steps.RunAll(*std::move(commands));
+  responses::TasksChanged result;
+  for (const engine::Reply& reply : std::span(replies).subspan(1)) {
+    ++(reply.ok() ? result.changed : result.skipped);
+  }
+  Status error = replies[0].status();
+  error.Update(FirstErrorExceptNotFound(replies));
+  co_return WithWorkCount(change, result.changed,
+                          error.ok() ? OkResponse(result) : ErrorResponse(error));
 }
 
 }  // namespace
 
-void DeleteTasks(Context& api, const Request& request, const Respond& respond) {
-  ChangeTasks(api, CommandsForIds<engine::DeleteTask>(request.body), WorkChange::kRemoved, respond);
+AsyncResponse DeleteTasks(Context& /*api*/, const Request& request, Steps& steps) {
+  return ChangeTasks(steps, CommandsForIds<engine::DeleteTask>(request.body), WorkChange::kRemoved);
 }
 
-void ExpediteTasks(Context& api, const Request& request, const Respond& respond) {
-  ChangeTasks(api, CommandsForIds<engine::ExpediteTask>(request.body), WorkChange::kQueued,
-              respond);
+AsyncResponse ExpediteTasks(Context& /*api*/, const Request& request, Steps& steps) {
+  return ChangeTasks(steps, CommandsForIds<engine::ExpediteTask>(request.body),
+                     WorkChange::kQueued);
 }
 
 }  // namespace sluice::admin::handlers
