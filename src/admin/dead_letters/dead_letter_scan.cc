@@ -52,4 +52,17 @@ void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env:
       LetterScan{std::move(first), engine, worker, std::move(visit), std::move(done)}));
 }
 
+AsyncOr<std::uint64_t> ScanDeadLetters(Steps& steps, engine::ListDeadLetters next,
+                                       std::function<bool(const core::DeadLetter&)> visit) {
+  while (true) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto step, co_await steps.Run<core::DeadLetterStep>(next));
+    for (const core::DeadLetter& letter : step.letters) {
+      if (!visit(letter)) co_return step.dropped;
+    }
+    if (!step.next) co_return step.dropped;
+    next.selection.after = step.next;
+    if (next.selection.sequence_before == 0) next.selection.sequence_before = step.sequence_end;
+  }
+}
+
 }  // namespace sluice::admin

@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "admin/json_response.h"
+#include "admin/steps.h"
 #include "core/tasks/model.h"
 #include "engine/engine.h"
 #include "env/executor.h"
@@ -57,5 +58,11 @@ using ScanDone = std::function<void(const Status&, std::uint64_t dropped)>;
 /// select. Each step reads up to `first.selection.count_max` dead letters.
 void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
                      std::function<bool(const core::DeadLetter&)> visit, ScanDone done);
+
+/// Calls `visit` for each selected dead letter, until it returns false. `next` is the command for
+/// the first step, and says which dead letters to select. Each step reads up to its `count_max`.
+/// Returns how many dead letters the queue has lost to a limit.
+AsyncOr<std::uint64_t> ScanDeadLetters(Steps& steps, engine::ListDeadLetters next,
+                                       std::function<bool(const core::DeadLetter&)> visit);
 
 }  // namespace sluice::admin

@@ -11,8 +11,8 @@
 
 namespace sluice::admin::handlers {
 
-void EraseTask(Context& api, const Request& request, const Respond& respond);
-void EraseMessage(Context& api, const Request& request, const Respond& respond);
+AsyncResponse EraseTask(Context& api, const Request& request, Steps& steps);
+AsyncResponse EraseMessage(Context& api, const Request& request, Steps& steps);
 Response GetTaskErasureProgress(Context& api, const Request& request);
 Response GetMessageErasureProgress(Context& api, const Request& request);
 

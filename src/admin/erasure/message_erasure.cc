@@ -4,11 +4,9 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "admin/audit.h"
@@ -31,135 +29,86 @@ struct MessageErasureRequest {
   std::vector<core::MessageId> ids;
 };
 
-/// A running call, whose steps are defined in order. Its callbacks keep it alive.
-class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
- public:
-  MessageErasure(Context& api, Request http, MessageErasureRequest request, Respond respond)
-      : api_(api),
-        http_(std::move(http)),
-        request_(std::move(request)),
-        respond_(std::move(respond)),
-        progress_(api.erasures.Begin(request_.topic.ToString())) {}
-
-  void Begin() {
-    const auto self = shared_from_this();
-    call_.Submit(engine::GetTopic{request_.topic}, [self](const MessageReply& reply) {
-      if (!reply.ok()) return self->Finish(reply.status());
-      self->api_.subscriptions.Run(std::bind_front(&MessageErasure::OnSubscriptions, self));
-    });
-  }
-
- private:
-  void OnSubscriptions(const StatusOr<StatsScan<core::SubscriptionStats>::Rows>& rows) {
-    if (!rows.ok()) return Finish(rows.status());
-    family_ = MessageFamily(**rows);
-    for (const core::MessageId id : request_.ids) family_.Request({request_.topic, id});
-    BeginRound();
-  }
-
-  void BeginRound() {
-    if (++rounds_ > kErasureRoundsMax) {
-      return Finish(
-          Aborted("new copies of a message keep appearing; stop its redrives, and try again"));
-    }
-    topic_index_ = 0;
-    BeginTopic();
-  }
-
-  void BeginTopic() {
-    if (topic_index_ == family_.topics().size()) return EndRound();
-    topic_ = family_.topics()[topic_index_++];
-    const Status allowed = Require(api_, http_, "sluice.messages.erase", topic_.ToString(),
-                                   "This topic may have the original or a copy of the message.");
-    if (!allowed.ok()) return Finish(allowed);
-    if (const std::optional<core::MessageId> rewind = family_.TakeRewind(topic_)) {
-      core::MessageId& after = read_until_.try_emplace(topic_, *rewind).first->second;
-      after = std::min(after, *rewind);
-    }
-    topic_end_.reset();
-    ReadPage();
-  }
-
-  void ReadPage() {
-    call_.Submit(engine::TailMessages{topic_, read_until_.at(topic_), kMessagesPerStep},
-                 std::bind_front(&MessageErasure::OnPage, shared_from_this()));
-  }
-
-  void OnPage(const MessageReply& reply) {
+/// Shows `family` the messages of `topic` that follow `after`, and advances `after`.
+AsyncStatus ReadTopicForErasure(Steps& steps, const TopicName& topic, core::MessageId& after,
+                                MessageFamily& family, RunningErasures::Counts& progress) {
+  // Later messages are left to the next round, so that publishers cannot keep this one running.
+  std::optional<core::MessageId> end;
+  while (true) {
+    const StatusOr<core::TailPage> page =
+        co_await steps.Run<core::TailPage>(engine::TailMessages{topic, after, kMessagesPerStep});
     // Subscriptions and copies may name a topic that has been deleted.
-    if (absl::IsNotFound(reply.status())) return BeginTopic();
-    if (!reply.ok()) return Finish(reply.status());
-    const auto& page = std::get<core::TailPage>(*reply);
-    for (const core::BatchedMessage& message : page.messages) family_.Consider(topic_, message);
-    progress_->read += page.messages.size();
-    read_until_.at(topic_) = page.next_after;
-    // Later messages are left to the next round, so that publishers cannot keep this one running.
-    if (!topic_end_) topic_end_ = page.topic_end;
-    if (page.remaining > 0 && page.next_after < *topic_end_) return ReadPage();
-    BeginTopic();
+    if (absl::IsNotFound(page.status())) co_return Status();
+    SLUICE_CO_RETURN_IF_ERROR(page.status());
+    for (const core::BatchedMessage& message : page->messages) family.Consider(topic, message);
+    progress.read += page->messages.size();
+    after = page->next_after;
+    if (!end) end = page->topic_end;
+    if (page->remaining == 0 || after >= *end) co_return Status();
   }
+}
 
-  void EndRound() {
-    if (family_.needs_rewind()) return BeginRound();
-    unerased_ = family_.TakeNewMembers();
-    empty_rounds_ = unerased_.empty() ? empty_rounds_ + 1 : 0;
-    if (empty_rounds_ == kEmptyRoundsNeeded) return Finish({});
-    EraseStep();
-  }
-
-  void EraseStep() {
-    if (unerased_.empty()) return BeginRound();
+/// Erases `members`, beginning with the last.
+AsyncStatus EraseMembers(Steps& steps, std::vector<core::TopicMessage> members,
+                         MessageFamily& family, RunningErasures::Counts& progress,
+                         responses::MessageErased& result) {
+  while (!members.empty()) {
     const auto first =
-        unerased_.end() - static_cast<std::ptrdiff_t>(std::min(unerased_.size(), kErasedPerStep));
-    std::vector<core::TopicMessage> members(first, unerased_.end());
-    unerased_.erase(first, unerased_.end());
-    call_.Submit(engine::EraseMessages{std::move(members)},
-                 std::bind_front(&MessageErasure::OnErased, shared_from_this()));
-  }
-
-  void OnErased(const MessageReply& reply) {
-    if (!reply.ok()) return Finish(reply.status());
-    const auto& report = std::get<core::RemovalReport>(*reply);
-    result_.erased_messages += static_cast<std::uint64_t>(
+        members.end() - static_cast<std::ptrdiff_t>(std::min(members.size(), kErasedPerStep));
+    engine::EraseMessages step{std::vector(first, members.end())};
+    members.erase(first, members.end());
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto report,
+                               co_await steps.Run<core::RemovalReport>(std::move(step)));
+    result.erased_messages += static_cast<std::uint64_t>(
         std::ranges::count(report.outcomes, core::RemovalOutcome::kRemoved));
-    result_.leased += report.leased;
-    for (const auto& [member, other] : report.moves) family_.AddMove(member, other);
-    progress_->erased = result_.erased_messages;
-    EraseStep();
+    result.leased += report.leased;
+    for (const auto& [member, other] : report.moves) family.AddMove(member, other);
+    progress.erased = result.erased_messages;
   }
+  co_return Status();
+}
 
-  void Finish(const Status& status) {
-    respond_(WithWorkCount(WorkChange::kRemoved, result_.erased_messages,
-                           status.ok() ? Success() : ErrorResponse(status)));
-  }
+/// Adds to `result` as it goes, so that an error can still report what is erased already.
+AsyncStatus EraseFamily(Context& api, const Request& http, Steps& steps,
+                        const MessageErasureRequest& request, responses::MessageErased& result) {
+  const auto progress = api.erasures.Begin(request.topic.ToString());
+  SLUICE_CO_RETURN_IF_ERROR((co_await steps.Run(engine::GetTopic{request.topic})).status());
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto subscriptions, co_await api.subscriptions.Read(steps));
+  MessageFamily family(*subscriptions);
+  for (const core::MessageId id : request.ids) family.Request({request.topic, id});
 
-  Response Success() {
-    std::vector<std::string>& not_found = result_.not_found.emplace();
-    for (const core::MessageId id : request_.ids) {
-      if (!family_.WasFound({request_.topic, id})) not_found.push_back(std::to_string(id));
+  std::map<TopicName, core::MessageId> read_until;
+  for (int rounds = 0, empty_rounds = 0; empty_rounds < kEmptyRoundsNeeded; ++rounds) {
+    if (rounds == kErasureRoundsMax)
+      co_return Aborted("new copies of a message keep appearing; stop its redrives, and try again");
+    // NOLINTNEXTLINE(modernize-loop-convert): reading a topic can add others
+    for (std::size_t i = 0; i < family.topics().size(); ++i) {
+      const TopicName topic = family.topics()[i];
+      SLUICE_CO_RETURN_IF_ERROR(
+          Require(api, http, "sluice.messages.erase", topic.ToString(),
+                  "This topic may have the original or a copy of the message."));
+      if (const std::optional<core::MessageId> rewind = family.TakeRewind(topic)) {
+        core::MessageId& after = read_until.try_emplace(topic, *rewind).first->second;
+        after = std::min(after, *rewind);
+      }
+      SLUICE_CO_RETURN_IF_ERROR(
+          co_await ReadTopicForErasure(steps, topic, read_until.at(topic), family, *progress));
     }
-    if (auto names = family_.DifferingNames(); !names.empty()) result_.differing = std::move(names);
-    result_.sweep_time = SweepTimeText(api_);
-    return OkResponse(result_);
+    if (family.needs_rewind()) continue;
+    std::vector<core::TopicMessage> members = family.TakeNewMembers();
+    empty_rounds = members.empty() ? empty_rounds + 1 : 0;
+    SLUICE_CO_RETURN_IF_ERROR(
+        co_await EraseMembers(steps, std::move(members), family, *progress, result));
   }
 
-  Context& api_;
-  const Request http_;
-  const MessageErasureRequest request_;
-  const Respond respond_;
-  const std::shared_ptr<RunningErasures::Counts> progress_;
-  const MessageCall call_{*api_.parts.engine, *api_.parts.worker};
-  MessageFamily family_{{}};
-  std::map<TopicName, core::MessageId> read_until_;
-  std::vector<core::TopicMessage> unerased_;  // the finds of this round, in their order
-  int rounds_ = 0;
-  int empty_rounds_ = 0;
-  std::size_t topic_index_ = 0;  // of the next topic
-  // The topic that is being read, and its last message when this round came to it.
-  TopicName topic_;
-  std::optional<core::MessageId> topic_end_;
-  responses::MessageErased result_;
-};
+  std::vector<std::string>& not_found = result.not_found.emplace();
+  for (const core::MessageId id : request.ids) {
+    if (!family.WasFound({request.topic, id})) not_found.push_back(std::to_string(id));
+  }
+  if (auto names = family.DifferingNames(); !names.empty()) result.differing = std::move(names);
+  result.sweep_time = SweepTimeText(api);
+  co_return Status();
+}
 
 StatusOr<MessageErasureRequest> ParseMessageErasure(std::string_view body) {
   requests::EraseMessage fields;
@@ -175,10 +124,12 @@ StatusOr<MessageErasureRequest> ParseMessageErasure(std::string_view body) {
 
 }  // namespace
 
-void EraseMessage(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<MessageErasureRequest> parsed = ParseMessageErasure(request.body);
-  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-  std::make_shared<MessageErasure>(api, request, *std::move(parsed), respond)->Begin();
+AsyncResponse EraseMessage(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const MessageErasureRequest parsed, ParseMessageErasure(request.body));
+  responses::MessageErased result;
+  const Status status = co_await EraseFamily(api, request, steps, parsed, result);
+  co_return WithWorkCount(WorkChange::kRemoved, result.erased_messages,
+                          status.ok() ? OkResponse(result) : ErrorResponse(status));
 }
 
 Response GetMessageErasureProgress(Context& api, const Request& request) {

@@ -3,10 +3,11 @@
 // letters and history, in the order in which a task moves through them.
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,200 +36,158 @@ struct TaskErasureRequest {
   std::vector<std::string> ids;
 };
 
-/// A running call, whose steps are defined in order. Its callbacks keep it alive.
-class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
+/// The tasks that are still to be erased, in the order in which they were first found.
+class Finds {
  public:
-  TaskErasure(Context& api, TaskErasureRequest request, Respond respond)
-      : api_(api),
-        queue_(std::move(request.queue)),
-        ids_(std::move(request.ids)),
-        family_(queue_, ids_),
-        respond_(std::move(respond)),
-        progress_(api.erasures.Begin(queue_.ToString())) {}
+  /// Adds a task, which may be waiting, a dead letter, in the history, or gone.
+  void Add(core::Sequence sequence) {
+    if (known_.insert(sequence).second) order_.push_back(sequence);
+  }
+  void Add(engine::HistoryRow row) {
+    const core::Sequence sequence = row.entry.sequence;
+    Add(sequence);
+    row.entry.body = nullptr;
+    rows_.insert_or_assign(sequence, std::move(row));
+  }
 
-  /// A task carries its first id, but not the generated ids that it had between two redrives. A
-  /// search still knows those for a while, from the history's index of copies.
-  void FindLaterIds() {
-    std::vector<engine::Command> searches;
-    searched_ids_.clear();
-    while (next_id_ < ids_.size() && searches.size() < kErasedPerStep) {
-      const std::string& id = ids_[next_id_++];
-      if (id.size() != core::kGeneratedIdLength) continue;
-      searched_ids_.push_back(id);
-      searches.emplace_back(
-          engine::ReadHistory{{.queues = {queue_}, .task_ids = {id}, .finds_copies = true}});
+  [[nodiscard]] bool empty() const { return order_.empty(); }
+
+  /// Moves the last finds into the command for one step.
+  engine::EraseTasks TakeStep(const QueueName& queue) {
+    engine::EraseTasks step{.queue = queue};
+    for (; !empty() && step.family.sequences.size() < kErasedPerStep; order_.pop_back()) {
+      step.family.sequences.insert(order_.back());
+      known_.erase(order_.back());
+      if (auto row = rows_.extract(order_.back())) step.history.push_back(std::move(row.mapped()));
     }
-    if (searches.empty()) return BeginPass();
-    SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(searches),
-              std::bind_front(&TaskErasure::OnCopies, shared_from_this()));
+    return step;
   }
 
  private:
-  /// A task, which may be waiting, a dead letter, in the history, or gone.
-  struct Find {
-    core::Sequence sequence = 0;
-    std::optional<engine::HistoryRow> row = std::nullopt;
-  };
-
-  void OnCopies(const std::vector<engine::Reply>& replies) {
-    for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (!replies[i].ok()) return Finish(ErrorResponse(replies[i].status()));
-      for (const TaskName& copy : std::get<engine::HistoryPage>(*replies[i]).copies)
-        family_.AddLaterId(searched_ids_[i], copy.task_id);
-    }
-    FindLaterIds();
-  }
-
-  void BeginPass() {
-    if (++passes_ > kErasurePassesMax) {
-      return Finish(ErrorResponse(Aborted(
-          "new copies of a task keep appearing; stop its replays and redrives, and try again")));
-    }
-    family_.TakeHasGrown();
-    pass_began_ = api_.parts.engine->now();
-    ReadTasks();
-  }
-
-  void ReadTasks() {
-    Submit(engine::ListTasks{queue_, tasks_after_, kTasksPerErasureStep, /*includes_removed=*/true},
-           &TaskErasure::OnTasks);
-  }
-
-  void OnTasks(const engine::TaskPage& page) {
-    for (const core::Task& task : page.tasks) {
-      Consider(*task.body);
-      tasks_after_ = task.body->sequence;
-    }
-    if (page.next_after != 0) return ReadTasks();
-    core::DeadLetterSelection letters{.count_max = kLettersPerScanStep};
-    letters.ended_from = ended_from_;
-    const auto self = shared_from_this();
-    ScanDeadLetters(
-        {queue_, std::move(letters)}, *api_.parts.engine, *api_.parts.worker,
-        [self](const core::DeadLetter& letter) {
-          self->Consider(*letter.task.body);
-          return true;
-        },
-        [self](const Status& status, std::uint64_t /*dropped*/) {
-          if (!status.ok()) return self->Finish(ErrorResponse(status));
-          self->known_ = std::make_shared<const FamilyTree>(self->family_);
-          self->ReadHistory(engine::kHistoryNumberMax);
-        });
-  }
-
-  void Consider(const core::TaskBody& task) {
-    ++progress_->read;
-    if (family_.Admit(SearchedParts::Of(task), task.sequence)) Note(task.sequence);
-  }
-
-  Find& Note(core::Sequence sequence) {
-    const auto [place, is_new] = places_.try_emplace(sequence, finds_.size());
-    if (is_new) finds_.push_back({sequence});
-    return finds_[place->second];
-  }
-
-  void ReadHistory(engine::HistoryNumber first) {
-    auto is_member = [known = known_, progress = progress_](const core::HistoryEntry& entry) {
-      ++progress->read;
-      return known->IsMember(SearchedParts::Of(entry), entry.sequence);
-    };
-    Submit(engine::ReadHistory{{.queues = {queue_},
-                                .from = ended_from_.value_or(absl::InfinitePast()),
-                                .first = first,
-                                .erasure_filter = std::move(is_member)}},
-           &TaskErasure::OnHistory);
-  }
-
-  void OnHistory(const engine::HistoryPage& page) {
-    for (const engine::HistoryRow& row : page.rows) {
-      if (!family_.Admit(SearchedParts::Of(row.entry), row.entry.sequence)) continue;
-      Note(row.entry.sequence).row.emplace(row).entry.body = nullptr;
-    }
-    if (page.next != 0) return ReadHistory(page.next);
-    EndPass();
-  }
-
-  void EndPass() {
-    if (family_.TakeHasGrown()) {
-      tasks_after_ = 0;
-      ended_from_.reset();
-      empty_passes_ = 0;
-      return BeginPass();
-    }
-    // Later passes only have to read the tasks, dead letters and entries that are new.
-    ended_from_ = pass_began_ - kEndTimeOverlap;
-    empty_passes_ = finds_.empty() ? empty_passes_ + 1 : 0;
-    places_.clear();
-    // A task that has left no record still needs the sweep, because its bytes are on the disk.
-    if (finds_.empty() && has_erased_) return Continue();
-    EraseStep();
-  }
-
-  void EraseStep() {
-    engine::EraseTasks step{.queue = queue_};
-    for (; !finds_.empty() && step.family.sequences.size() < kErasedPerStep; finds_.pop_back()) {
-      Find& find = finds_.back();
-      step.family.sequences.insert(find.sequence);
-      if (find.row) step.history.push_back(*std::move(find.row));
-    }
-    if (finds_.empty()) step.family.ids = family_.ids();
-    step_rows_ = step.history.size();
-    Submit(std::move(step), &TaskErasure::OnErased);
-  }
-
-  void OnErased(const core::TasksErased& erased) {
-    has_erased_ = true;
-    result_.note = NoteOnResults(queue_, erased.queue_targets);
-    result_.erased_tasks += erased.tasks;
-    result_.erased_dead_letters += erased.dead_letters;
-    result_.erased_history += step_rows_;
-    progress_->erased += erased.tasks + erased.dead_letters + step_rows_;
-    if (!finds_.empty()) return EraseStep();
-    Continue();
-  }
-
-  void Continue() {
-    if (empty_passes_ < kEmptyPassesNeeded) return BeginPass();
-    std::vector<std::string>& not_found = result_.not_found.emplace();
-    for (const std::string& id : ids_) {
-      if (!family_.WasFound(id)) not_found.push_back(id);
-    }
-    result_.sweep_time = SweepTimeText(api_);
-    Finish(OkResponse(result_));
-  }
-
-  void Finish(Response response) const {
-    respond_(WithWorkCount(WorkChange::kRemoved, result_.erased_tasks + result_.erased_dead_letters,
-                           std::move(response)));
-  }
-
-  template <typename T>
-  void Submit(engine::Command command, void (TaskErasure::*next)(const T&)) {
-    SubmitOne<T>(api_, std::move(command),
-                 std::bind_front(&TaskErasure::Finish, shared_from_this()),
-                 std::bind_front(next, shared_from_this()));
-  }
-
-  const Context& api_;
-  const QueueName queue_;
-  const std::vector<std::string> ids_;
-  std::size_t next_id_ = 0;                // where FindLaterIds continues
-  std::vector<std::string> searched_ids_;  // in the order of the replies to OnCopies
-  FamilyTree family_;
-  std::shared_ptr<const FamilyTree> known_;  // a copy for the thread that reads the history
-  const Respond respond_;
-  const std::shared_ptr<RunningErasures::Counts> progress_;
-  core::Sequence tasks_after_ = 0;
-  std::optional<Time> ended_from_;
-  Time pass_began_;
-  std::vector<Find> finds_;  // not yet erased, in the order in which they were first found
-  std::map<core::Sequence, std::size_t> places_;  // in `finds_`
-  std::size_t step_rows_ = 0;  // the entries of the history that the running step erases
-  int passes_ = 0;
-  int empty_passes_ = 0;
-  bool has_erased_ = false;
-  responses::TaskErased result_;
+  std::vector<core::Sequence> order_;
+  std::set<core::Sequence> known_;
+  std::map<core::Sequence, engine::HistoryRow> rows_;
 };
+
+/// Where a pass begins. Later passes only have to read the tasks, dead letters and entries that are
+/// new.
+struct PassStart {
+  core::Sequence tasks_after = 0;
+  std::optional<Time> ended_from;
+};
+
+/// A task carries its first id, but not the generated ids that it had between two redrives. A
+/// search still knows those for a while, from the history's index of copies.
+AsyncStatus AddLaterIds(Steps& steps, const TaskErasureRequest& request, FamilyTree& family) {
+  std::vector<std::string> generated = request.ids;
+  std::erase_if(generated,
+                [](const std::string& id) { return id.size() != core::kGeneratedIdLength; });
+  for (const auto ids : std::views::chunk(generated, kErasedPerStep)) {
+    std::vector<engine::Command> searches;
+    for (const std::string& id : ids) {
+      searches.emplace_back(
+          engine::ReadHistory{{.queues = {request.queue}, .task_ids = {id}, .finds_copies = true}});
+    }
+    const Replies replies = co_await steps.RunAll(std::move(searches));
+    for (const auto& [id, reply] : std::views::zip(ids, replies)) {
+      SLUICE_CO_RETURN_IF_ERROR(reply.status());
+      for (const TaskName& copy : std::get<engine::HistoryPage>(*reply).copies)
+        family.AddLaterId(id, copy.task_id);
+    }
+  }
+  co_return Status();
+}
+
+/// Makes one pass, which adds the members of `family` to `finds`.
+AsyncStatus FindMembers(Steps& steps, const QueueName& queue, PassStart& start, FamilyTree& family,
+                        Finds& finds, const std::shared_ptr<RunningErasures::Counts>& progress) {
+  const auto consider = [&](const core::TaskBody& task) {
+    ++progress->read;
+    if (family.Admit(SearchedParts::Of(task), task.sequence)) finds.Add(task.sequence);
+    return true;
+  };
+  for (bool has_more = true; has_more;) {
+    const engine::ListTasks list{queue, start.tasks_after, kTasksPerErasureStep,
+                                 /*includes_removed=*/true};
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::TaskPage>(list));
+    for (const core::Task& task : page.tasks) {
+      consider(*task.body);
+      start.tasks_after = task.body->sequence;
+    }
+    has_more = page.next_after != 0;
+  }
+
+  core::DeadLetterSelection letters{.count_max = kLettersPerScanStep};
+  letters.ended_from = start.ended_from;
+  const auto on_letter = [&](const core::DeadLetter& each) { return consider(*each.task.body); };
+  SLUICE_CO_RETURN_IF_ERROR(
+      (co_await ScanDeadLetters(steps, {queue, letters}, on_letter)).status());
+
+  // The thread that reads the history gets a copy of the family.
+  auto is_member = [known = std::make_shared<const FamilyTree>(family),
+                    progress](const core::HistoryEntry& entry) {
+    ++progress->read;
+    return known->IsMember(SearchedParts::Of(entry), entry.sequence);
+  };
+  engine::ReadHistory read{{.queues = {queue},
+                            .from = start.ended_from.value_or(absl::InfinitePast()),
+                            .first = engine::kHistoryNumberMax,
+                            .erasure_filter = std::move(is_member)}};
+  while (read.query.first != 0) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<engine::HistoryPage>(read));
+    for (const engine::HistoryRow& row : page.rows) {
+      if (family.Admit(SearchedParts::Of(row.entry), row.entry.sequence)) finds.Add(row);
+    }
+    read.query.first = page.next;
+  }
+  co_return Status();
+}
+
+/// Adds to `result` as it goes, so that an error can still report what is erased already.
+AsyncStatus EraseFamily(Context& api, Steps& steps, const TaskErasureRequest& request,
+                        responses::TaskErased& result) {
+  FamilyTree family(request.queue, request.ids);
+  const auto progress = api.erasures.Begin(request.queue.ToString());
+  SLUICE_CO_RETURN_IF_ERROR(co_await AddLaterIds(steps, request, family));
+  PassStart start;
+  Finds finds;
+  bool has_erased = false;
+  for (int passes = 0, empty_passes = 0; empty_passes < kEmptyPassesNeeded; ++passes) {
+    if (passes == kErasurePassesMax) {
+      co_return Aborted(
+          "new copies of a task keep appearing; stop its replays and redrives, and try again");
+    }
+    family.TakeHasGrown();
+    const Time began = steps.now();
+    SLUICE_CO_RETURN_IF_ERROR(
+        co_await FindMembers(steps, request.queue, start, family, finds, progress));
+    if (family.TakeHasGrown()) {
+      start = {};
+      empty_passes = 0;
+      continue;
+    }
+    start.ended_from = began - kEndTimeOverlap;
+    empty_passes = finds.empty() ? empty_passes + 1 : 0;
+
+    // A task that has left no record still needs the sweep, because its bytes are on the disk.
+    for (; !finds.empty() || !has_erased; has_erased = true) {
+      engine::EraseTasks step = finds.TakeStep(request.queue);
+      if (finds.empty()) step.family.ids = family.ids();
+      const std::size_t rows = step.history.size();
+      SLUICE_CO_ASSIGN_OR_RETURN(const auto erased,
+                                 co_await steps.Run<core::TasksErased>(std::move(step)));
+      result.note = NoteOnResults(request.queue, erased.queue_targets);
+      result.erased_tasks += erased.tasks;
+      result.erased_dead_letters += erased.dead_letters;
+      result.erased_history += rows;
+      progress->erased += erased.tasks + erased.dead_letters + rows;
+    }
+  }
+  std::erase_if(result.not_found.emplace(request.ids),
+                [&family](const std::string& id) { return family.WasFound(id); });
+  result.sweep_time = SweepTimeText(api);
+  co_return Status();
+}
 
 StatusOr<TaskErasureRequest> ParseTaskErasure(std::string_view body) {
   requests::EraseTask fields;
@@ -243,13 +202,14 @@ StatusOr<TaskErasureRequest> ParseTaskErasure(std::string_view body) {
 
 }  // namespace
 
-void EraseTask(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse EraseTask(Context& api, const Request& request, Steps& steps) {
   // Parsing and hashing thousands of ids would hold up the other calls of an I/O thread.
-  api.parts.worker->Post([&api, body = request.body, respond] {
-    StatusOr<TaskErasureRequest> parsed = ParseTaskErasure(body);
-    if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-    std::make_shared<TaskErasure>(api, *std::move(parsed), respond)->FindLaterIds();
-  });
+  co_await steps.MoveToWorker();
+  SLUICE_CO_ASSIGN_OR_RETURN(const TaskErasureRequest parsed, ParseTaskErasure(request.body));
+  responses::TaskErased result;
+  const Status status = co_await EraseFamily(api, steps, parsed, result);
+  co_return WithWorkCount(WorkChange::kRemoved, result.erased_tasks + result.erased_dead_letters,
+                          status.ok() ? OkResponse(result) : ErrorResponse(status));
 }
 
 Response GetTaskErasureProgress(Context& api, const Request& request) {
