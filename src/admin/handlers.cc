@@ -281,10 +281,6 @@ AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps) {
                    ResponseAccessOf(api, request, ResourceInBody(request, "queue")));
 }
 
-void PeekMessages(Context& api, const Request& request, const Respond& respond) {
-  api.messages.Peek(request.body, respond);
-}
-
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond) {
   auto parsed = ParseDeadLetterRequest(PathAfter(":", request), request.body);
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));

@@ -179,7 +179,6 @@ using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
-void PeekMessages(Context& api, const Request& request, const Respond& respond);
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
 void AddQueueFault(Context& api, const Request& request, const Respond& respond);
 void WriteBackup(Context& api, const Request& request, const Respond& respond);

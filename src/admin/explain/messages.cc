@@ -230,8 +230,4 @@ void MessageExplainer::Explain(std::string_view name, MessageAccess access,
   });
 }
 
-void MessageExplainer::Peek(std::string_view body, const Respond& respond) {
-  PeekBacklog(body, call_, respond);
-}
-
 }  // namespace sluice::admin

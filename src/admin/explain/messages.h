@@ -40,7 +40,6 @@ class MessageExplainer {
   /// Explains `name` to a caller who may read neither the responses of push endpoints nor the
   /// content of messages.
   void Explain(std::string_view name, const Respond& respond) { Explain(name, {}, respond); }
-  void Peek(std::string_view body, const Respond& respond);
 
  private:
   MessageCall call_;

@@ -11,6 +11,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "admin/messages/message_reading.h"
+#include "admin/testing/run_call.h"
 #include "front/pubsub/testing/message_engine.h"
 
 namespace sluice::admin {
@@ -26,7 +28,7 @@ class ExplainMessages : public ::testing::Test {
     return response_;
   }
   Json Peek(std::string_view body) {
-    explainer_.Peek(body, [this](net::HttpResponse response) { Take(response); });
+    Take(RunCall(engine_, [&](Steps& steps) { return PeekBacklog(steps, body); }));
     return response_;
   }
   /// The text of the warning; empty: there is none.

@@ -11,6 +11,7 @@
 #include "admin/messages/message_groups.h"
 #include "admin/messages/message_reading.h"
 #include "admin/messages/message_removal.h"
+#include "admin/testing/run_call.h"
 #include "base/dead_letter_attributes.h"
 #include "front/pubsub/testing/message_engine.h"
 
@@ -49,25 +50,21 @@ class MessageCalls : public ::testing::Test {
   template <typename Function>
   Json Call(Function function, Json body) {
     if (!body.contains("topic")) body["subscription"] = "projects/p/subscriptions/letters";
-    Json json;
-    function(body.dump(), MessageCall(engine_, inline_), [&](const net::HttpResponse& response) {
-      status_ = response.status;
-      json = Json::parse(response.body);
-    });
-    return json;
+    const std::string text = body.dump();
+    const net::HttpResponse response =
+        RunCall(engine_, [&](Steps& steps) { return function(steps, text); });
+    status_ = response.status;
+    return Json::parse(response.body);
   }
   Json Redrive(const Json& body) {
     const PermissionCheck allows = [this](std::string_view, std::string_view resource) {
       return resource.find(forbidden_) == std::string_view::npos;
     };
-    return Call([&](std::string_view text, const MessageCall& call,
-                    const Respond& respond) { RedriveFromBacklog(text, call, allows, respond); },
-                body);
+    return Call(std::bind_back(RedriveFromBacklog, allows), body);
   }
   core::testing::MessageMachineHarness& world() { return engine_.world(); }
 
   front::testing::MessageEngine engine_;
-  env::InlineExecutor inline_;
   std::string forbidden_ = "secret";
   int status_ = 0;
 };
@@ -220,11 +217,11 @@ TEST_F(MessageCalls, LargeMessagesAreSetAsideInSeveralSteps) {
   world().MakeSubscription("sub", "top",
                            {.dead_letters = core::DeadLetterPolicy{{"p", "dead"}, 5}});
   world().Publish("top", core::testing::Messages(3, std::string(kCopiedBytesPerStep / 2, 'x')));
-  Json done;
-  SetAsideFromBacklog(
-      R"({"subscription": "projects/p/subscriptions/sub", "ids": ["1", "2", "3", "4"]})",
-      MessageCall(engine_, inline_),
-      [&done](const net::HttpResponse& response) { done = Json::parse(response.body); });
+  const auto set_aside = [](Steps& steps) {
+    return SetAsideFromBacklog(
+        steps, R"({"subscription": "projects/p/subscriptions/sub", "ids": ["1", "2", "3", "4"]})");
+  };
+  Json done = Json::parse(RunCall(engine_, set_aside).body);
   EXPECT_EQ(done["changed"], 3);
   EXPECT_EQ(done["not_found"], Json::array({"4"}));
   EXPECT_EQ(world().Stats("letters").backlog, 3u);

@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "admin/explain/message_details.h"
@@ -17,55 +15,12 @@
 namespace sluice::admin {
 namespace {
 
-class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
+/// Counts messages by the subscription that they come from.
+class SourceGroups {
  public:
-  BacklogGrouping(SubscriptionName name, TextFilter filter, bool is_distinct,
-                  const MessageCall& call, Respond respond)
-      : name_(std::move(name)),
-        filter_(std::move(filter)),
-        is_distinct_(is_distinct),
-        call_(call),
-        respond_(std::move(respond)) {}
-
-  void Read(core::MessageId after) {
-    call_.Submit(engine::PeekMessages{name_, after, kMessagesPerStep},
-                 [self = shared_from_this()](const MessageReply& reply) {
-                   if (!reply.ok()) return self->respond_(ErrorResponse(reply.status()));
-                   self->OnPage(std::get<core::MessagePage>(*reply));
-                 });
-  }
-
- private:
-  struct Group {
-    std::uint64_t count = 0;
-    std::uint64_t maybe_redriven = 0;
-    Time first_time;
-    Time last_time;
-    responses::Message example;
-  };
-
-  void OnPage(const core::MessagePage& page) {
-    for (const core::MessageExplanation& each : page.messages) {
-      const core::BatchedMessage message{each.sequence, *each.batch, each.id};
-      if (count_read_ >= kGroupedMessagesMax || bytes_read_ >= kGroupedMessageBytesMax) {
-        return Finish(false);
-      }
-      ++count_read_;
-      bytes_read_ += message.bytes();
-      const bool is_selected =
-          !(is_distinct_ && each.is_duplicate()) && MessageMatches(filter_, message);
-      if (is_selected && !Count(each, message)) return Finish(false);
-      last_read_ = each.id;
-    }
-    if (page.next_after == 0 || page.next_after == page.topic_end) return Finish(true);
-    // The subscription's own filter has dropped the messages of an empty page.
-    if (page.messages.empty()) count_read_ += kMessagesPerStep;
-    if (count_read_ >= kGroupedMessagesMax || respond_.has_client_left()) return Finish(false);
-    Read(page.next_after);
-  }
-
-  /// False: there is no room for its group.
-  bool Count(const core::MessageExplanation& explanation, const core::BatchedMessage& message) {
+  /// Returns false if there is no room for the message's group.
+  bool Add(const core::MessageExplanation& explanation, const core::BatchedMessage& message,
+           Time now) {
     const std::optional<SubscriptionName> source = SourceOfLetter(message.view());
     const std::string key = source ? source->ToString() : "";
     if (groups_.size() == kMessageGroupsMax && !groups_.contains(key)) return false;
@@ -76,11 +31,11 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
     group.first_time = message.batch.publish_time;
     const bool has_room = example_bytes_ + message.bytes() <= kPeekBytesMax;
     if (has_room) example_bytes_ += message.bytes();
-    group.example = MessageResponse(explanation, call_.now(), {ResponseAccess::kDenied, has_room});
+    group.example = MessageResponse(explanation, now, {ResponseAccess::kDenied, has_room});
     return true;
   }
 
-  void Finish(bool is_complete) {
+  [[nodiscard]] net::HttpResponse ToResponse(core::MessageId last_read, bool is_complete) const {
     std::vector<std::pair<std::string, Group>> sorted(groups_.begin(), groups_.end());
     std::ranges::stable_sort(
         sorted, [](const auto& a, const auto& b) { return a.second.count > b.second.count; });
@@ -98,38 +53,59 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
       if (group.maybe_redriven > 0) list.back().maybe_redriven = group.maybe_redriven;
     }
     responses::MessageGroups result{count, is_complete, std::move(list)};
-    if (count > 0) result.through = fmt::to_string(last_read_);
-    respond_(OkResponse(result));
+    if (count > 0) result.through = fmt::to_string(last_read);
+    return OkResponse(result);
   }
 
-  const SubscriptionName name_;
-  const TextFilter filter_;
-  const bool is_distinct_;
-  const MessageCall call_;
-  const Respond respond_;
+ private:
+  struct Group {
+    std::uint64_t count = 0;
+    std::uint64_t maybe_redriven = 0;
+    Time first_time;
+    Time last_time;
+    responses::Message example;
+  };
+
   std::map<std::string, Group> groups_;  // by source; empty: none
-  core::MessageId last_read_ = 0;
-  std::size_t count_read_ = 0;
-  std::size_t bytes_read_ = 0;
   std::size_t example_bytes_ = 0;
 };
 
-Status StartGrouping(std::string_view body, const MessageCall& call, const Respond& respond) {
-  requests::GroupMessages fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
-  std::make_shared<BacklogGrouping>(std::move(name), TextFilter::Of(fields),
-                                    fields.distinct.value_or(false), call, respond)
-      ->Read(0);
-  return absl::OkStatus();
-}
-
 }  // namespace
 
-void GroupBacklog(std::string_view body, const MessageCall& call, const Respond& respond) {
-  if (const Status status = StartGrouping(body, call, respond); !status.ok()) {
-    respond(ErrorResponse(status));
-  }
+AsyncResponse GroupBacklog(Steps& steps, std::string_view body) {
+  requests::GroupMessages fields;
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const SubscriptionName name, ParseSubscription(fields.subscription));
+  const TextFilter filter = TextFilter::Of(fields);
+  const bool is_distinct = fields.distinct.value_or(false);
+  SourceGroups groups;
+  core::MessageId after = 0;
+  core::MessageId last_read = 0;
+  std::size_t count_read = 0;
+  std::size_t bytes_read = 0;
+  do {
+    SLUICE_CO_ASSIGN_OR_RETURN(
+        const auto page,
+        co_await steps.Run<core::MessagePage>(engine::PeekMessages{name, after, kMessagesPerStep}));
+    for (const core::MessageExplanation& each : page.messages) {
+      const core::BatchedMessage message{each.sequence, *each.batch, each.id};
+      if (count_read >= kGroupedMessagesMax || bytes_read >= kGroupedMessageBytesMax)
+        co_return groups.ToResponse(last_read, /*is_complete=*/false);
+      ++count_read;
+      bytes_read += message.bytes();
+      const bool is_selected =
+          !(is_distinct && each.is_duplicate()) && MessageMatches(filter, message);
+      if (is_selected && !groups.Add(each, message, steps.now()))
+        co_return groups.ToResponse(last_read, /*is_complete=*/false);
+      last_read = each.id;
+    }
+    after = page.next_after;
+    if (after == 0 || after == page.topic_end)
+      co_return groups.ToResponse(last_read, /*is_complete=*/true);
+    // The subscription's own filter has dropped the messages of an empty page.
+    if (page.messages.empty()) count_read += kMessagesPerStep;
+  } while (count_read < kGroupedMessagesMax && !steps.has_client_left());
+  co_return groups.ToResponse(last_read, /*is_complete=*/false);
 }
 
 }  // namespace sluice::admin

@@ -4,15 +4,13 @@
 // Counts the dead letters in a backlog by the subscription that they come from:
 //   POST /admin/v1/messages:groups {"subscription", "filter"}
 //
-// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
-// `respond` runs immediately on the calling thread.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 #include <string_view>
 
-#include "admin/json_response.h"
 #include "admin/messages/message_call.h"
+#include "admin/steps.h"
 
 namespace sluice::admin {
 
@@ -22,6 +20,6 @@ inline constexpr std::size_t kGroupedMessagesMax = 100'000;
 inline constexpr std::size_t kGroupedMessageBytesMax = std::size_t{256} << 20;
 inline constexpr std::size_t kMessageGroupsMax = 1000;
 
-void GroupBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
+AsyncResponse GroupBacklog(Steps& steps, std::string_view body);
 
 }  // namespace sluice::admin

@@ -3,7 +3,6 @@
 
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "admin/messages/message_groups.h"
 #include "admin/messages/message_reading.h"
@@ -12,8 +11,6 @@
 
 namespace sluice::admin::handlers {
 namespace {
-
-MessageCall MessageCallOf(const Context& api) { return {*api.parts.engine, *api.parts.worker}; }
 
 StatusOr<engine::Seek> ParseSeekPreview(const Context& api, const Request& request) {
   requests::PreviewSeek fields;
@@ -34,43 +31,42 @@ StatusOr<engine::Seek> ParseSeekPreview(const Context& api, const Request& reque
 
 }  // namespace
 
-void TailMessages(Context& api, const Request& request, const Respond& respond) {
-  TailTopic(request.body, MessageCallOf(api), respond);
+AsyncResponse PeekMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return PeekBacklog(steps, request.body);
 }
 
-void GroupMessages(Context& api, const Request& request, const Respond& respond) {
-  GroupBacklog(request.body, MessageCallOf(api), respond);
+AsyncResponse TailMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return TailTopic(steps, request.body);
 }
 
-void RedriveMessages(Context& api, const Request& request, const Respond& respond) {
-  // With a copy of the request: the sources are known only after this call has returned.
-  auto allows = [&api, request](std::string_view permission, std::string_view resource) {
+AsyncResponse GroupMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return GroupBacklog(steps, request.body);
+}
+
+AsyncResponse RedriveMessages(Context& api, const Request& request, Steps& steps) {
+  const auto allows = [&api, &request](std::string_view permission, std::string_view resource) {
     return Require(api, request, permission, resource).ok();
   };
-  RedriveFromBacklog(request.body, MessageCallOf(api), std::move(allows), respond);
+  return RedriveFromBacklog(steps, request.body, allows);
 }
 
-void DeleteMessages(Context& api, const Request& request, const Respond& respond) {
-  DeleteFromBacklog(request.body, MessageCallOf(api), respond);
+AsyncResponse DeleteMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return DeleteFromBacklog(steps, request.body);
 }
 
-void SetAsideMessages(Context& api, const Request& request, const Respond& respond) {
-  SetAsideFromBacklog(request.body, MessageCallOf(api), respond);
+AsyncResponse SetAsideMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return SetAsideFromBacklog(steps, request.body);
 }
 
-void RetryMessages(Context& api, const Request& request, const Respond& respond) {
-  RetryInBacklog(request.body, MessageCallOf(api), respond);
+AsyncResponse RetryMessages(Context& /*api*/, const Request& request, Steps& steps) {
+  return RetryInBacklog(steps, request.body);
 }
 
-void PreviewSeek(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<engine::Seek> seek = ParseSeekPreview(api, request);
-  if (!seek.ok()) return respond(ErrorResponse(seek.status()));
-  MessageCallOf(api).Submit(*std::move(seek), [respond](const MessageReply& reply) {
-    if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-    const auto& counts = std::get<core::SeekCounts>(*reply);
-    respond(OkResponse(
-        responses::SeekPreview{counts.discarded, counts.replayed, counts.is_upper_limit}));
-  });
+AsyncResponse PreviewSeek(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::Seek seek, ParseSeekPreview(api, request));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto counts, co_await steps.Run<core::SeekCounts>(seek));
+  co_return OkResponse(
+      responses::SeekPreview{counts.discarded, counts.replayed, counts.is_upper_limit});
 }
 
 }  // namespace sluice::admin::handlers

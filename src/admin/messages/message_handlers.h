@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers that tail a topic (read its newest messages), that group and change the messages of
-// a backlog, and that preview a seek.
+// The handlers that tail a topic (read its newest messages), that read, group and change the
+// messages of a backlog, and that preview a seek.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
@@ -10,12 +10,13 @@
 
 namespace sluice::admin::handlers {
 
-void TailMessages(Context& api, const Request& request, const Respond& respond);
-void GroupMessages(Context& api, const Request& request, const Respond& respond);
-void RedriveMessages(Context& api, const Request& request, const Respond& respond);
-void DeleteMessages(Context& api, const Request& request, const Respond& respond);
-void SetAsideMessages(Context& api, const Request& request, const Respond& respond);
-void RetryMessages(Context& api, const Request& request, const Respond& respond);
-void PreviewSeek(Context& api, const Request& request, const Respond& respond);
+AsyncResponse PeekMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse TailMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse GroupMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse RedriveMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse DeleteMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse SetAsideMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse RetryMessages(Context& api, const Request& request, Steps& steps);
+AsyncResponse PreviewSeek(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "admin/explain/message_details.h"
 #include "core/messages/filter.h"
@@ -68,71 +66,36 @@ struct MessageQuery {
   }
 };
 
-class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
- public:
-  BacklogSearch(SubscriptionName name, MessageQuery query, const MessageCall& call, Respond respond)
-      : name_(std::move(name)),
-        query_(std::move(query)),
-        call_(call),
-        respond_(std::move(respond)) {}
-
-  void Read(core::MessageId after) {
-    call_.Submit(engine::PeekMessages{name_, after, query_.step()},
-                 [self = shared_from_this()](const MessageReply& reply) {
-                   if (!reply.ok()) return self->respond_(ErrorResponse(reply.status()));
-                   self->OnPage(std::get<core::MessagePage>(*reply));
-                 });
-  }
-
- private:
-  void OnPage(const core::MessagePage& page) {
+/// Adds the selected messages to `found`. Returns the position after which the next page begins, or
+/// 0 if there is none.
+AsyncOr<core::MessageId> SearchBacklog(Steps& steps, const SubscriptionName& name,
+                                       const MessageQuery& query,
+                                       std::vector<responses::Message>& found) {
+  MessagePageRoom room(query.page_size);
+  core::MessageId after = query.after.value_or(0);
+  core::MessageId last_read = 0;
+  std::size_t count_read = 0;
+  std::size_t bytes_read = 0;
+  do {
+    SLUICE_CO_ASSIGN_OR_RETURN(
+        const auto page,
+        co_await steps.Run<core::MessagePage>(engine::PeekMessages{name, after, query.step()}));
     for (const core::MessageExplanation& each : page.messages) {
       const core::BatchedMessage message{each.sequence, *each.batch, each.id};
-      if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
-      if (!(query_.is_distinct && each.is_duplicate()) && query_.Selects(message)) {
-        if (!room_.Take(message)) return Finish(last_read_);
-        found_.push_back(MessageResponse(each, call_.now(), {ResponseAccess::kDenied, true}));
+      if (room.is_full() || bytes_read >= kSearchBytesMax) co_return last_read;
+      if (!(query.is_distinct && each.is_duplicate()) && query.Selects(message)) {
+        if (!room.Take(message)) co_return last_read;
+        found.push_back(MessageResponse(each, steps.now(), {ResponseAccess::kDenied, true}));
       }
-      last_read_ = each.id;
-      bytes_read_ += message.bytes();
+      last_read = each.id;
+      bytes_read += message.bytes();
     }
     // An empty page counts as full: the subscription's own filter has dropped its messages.
-    count_read_ += page.messages.empty() ? kMessagesPerStep : page.messages.size();
-    const bool goes_on = query_.is_search() && page.next_after != 0 && !room_.is_full() &&
-                         count_read_ < kSearchMessagesMax && !respond_.has_client_left();
-    if (!goes_on) return Finish(page.next_after);
-    Read(page.next_after);
-  }
-
-  void Finish(core::MessageId next_after) {
-    responses::MessagePage page{std::move(found_)};
-    if (next_after != 0) page.next_after = fmt::to_string(next_after);
-    respond_(OkResponse(page));
-  }
-
-  const SubscriptionName name_;
-  const MessageQuery query_;
-  const MessageCall call_;
-  const Respond respond_;
-  MessagePageRoom room_{query_.page_size};
-  std::vector<responses::Message> found_;
-  core::MessageId last_read_ = 0;
-  std::size_t count_read_ = 0;
-  std::size_t bytes_read_ = 0;
-};
-
-Status StartPeek(std::string_view body, const MessageCall& call, const Respond& respond) {
-  requests::PeekMessages fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
-  SLUICE_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kPeekPageDefault));
-  if (fields.source) {
-    SLUICE_ASSIGN_OR_RETURN(query.source, SubscriptionName::Parse(*fields.source));
-  }
-  query.is_distinct = fields.distinct.value_or(false);
-  std::make_shared<BacklogSearch>(std::move(name), query, call, respond)
-      ->Read(query.after.value_or(0));
-  return absl::OkStatus();
+    count_read += page.messages.empty() ? kMessagesPerStep : page.messages.size();
+    after = page.next_after;
+  } while (query.is_search() && after != 0 && !room.is_full() && count_read < kSearchMessagesMax &&
+           !steps.has_client_left());
+  co_return after;
 }
 
 responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query) {
@@ -164,36 +127,37 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
   return result;
 }
 
-Status StartTail(std::string_view body, const MessageCall& call, const Respond& respond) {
-  requests::TailMessages fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  if (fields.topic.empty()) return InvalidArgument("topic: is required, as a string");
-  SLUICE_ASSIGN_OR_RETURN(TopicName name, TopicName::Parse(fields.topic));
-  SLUICE_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kTailPageDefault));
-  StatusOr<core::MessageFilter> wanted =
-      core::MessageFilter::Parse(fields.subscription_filter.value_or(""));
-  if (!wanted.ok()) return InvalidArgument("subscription_filter: {}", Message(wanted.status()));
-  query.subscription_filter = *std::move(wanted);
-  call.Submit(engine::TailMessages{std::move(name), query.after, query.step()},
-              [query, respond](const MessageReply& reply) {
-                if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-                respond(OkResponse(TailResponse(std::get<core::TailPage>(*reply), query)));
-              });
-  return absl::OkStatus();
-}
-
 }  // namespace
 
-void PeekBacklog(std::string_view body, const MessageCall& call, const Respond& respond) {
-  if (const Status status = StartPeek(body, call, respond); !status.ok()) {
-    respond(ErrorResponse(status));
+AsyncResponse PeekBacklog(Steps& steps, std::string_view body) {
+  requests::PeekMessages fields;
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const SubscriptionName name, ParseSubscription(fields.subscription));
+  SLUICE_CO_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kPeekPageDefault));
+  if (fields.source) {
+    SLUICE_CO_ASSIGN_OR_RETURN(query.source, SubscriptionName::Parse(*fields.source));
   }
+  query.is_distinct = fields.distinct.value_or(false);
+  responses::MessagePage page;
+  SLUICE_CO_ASSIGN_OR_RETURN(const core::MessageId next_after,
+                             co_await SearchBacklog(steps, name, query, page.messages));
+  if (next_after != 0) page.next_after = fmt::to_string(next_after);
+  co_return OkResponse(page);
 }
 
-void TailTopic(std::string_view body, const MessageCall& call, const Respond& respond) {
-  if (const Status status = StartTail(body, call, respond); !status.ok()) {
-    respond(ErrorResponse(status));
-  }
+AsyncResponse TailTopic(Steps& steps, std::string_view body) {
+  requests::TailMessages fields;
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  if (fields.topic.empty()) co_return InvalidArgument("topic: is required, as a string");
+  SLUICE_CO_ASSIGN_OR_RETURN(const TopicName name, TopicName::Parse(fields.topic));
+  SLUICE_CO_ASSIGN_OR_RETURN(MessageQuery query, MessageQuery::Parse(fields, kTailPageDefault));
+  StatusOr<core::MessageFilter> wanted =
+      core::MessageFilter::Parse(fields.subscription_filter.value_or(""));
+  if (!wanted.ok()) co_return InvalidArgument("subscription_filter: {}", Message(wanted.status()));
+  query.subscription_filter = *std::move(wanted);
+  SLUICE_CO_ASSIGN_OR_RETURN(auto page, co_await steps.Run<core::TailPage>(
+                                            engine::TailMessages{name, query.after, query.step()}));
+  co_return OkResponse(TailResponse(std::move(page), query));
 }
 
 }  // namespace sluice::admin

@@ -5,15 +5,13 @@
 //   POST /admin/v1/messages:peek {"subscription", "after", "page_size", "filter"}
 //   POST /admin/v1/messages:tail {"topic", "after", "page_size", "filter"}
 //
-// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
-// `respond` runs immediately on the calling thread.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 #include <string_view>
 
-#include "admin/json_response.h"
 #include "admin/messages/message_call.h"
+#include "admin/steps.h"
 
 namespace sluice::admin {
 
@@ -28,7 +26,7 @@ inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
 inline constexpr std::size_t kSearchMessagesMax = 50'000;
 inline constexpr std::size_t kSearchBytesMax = std::size_t{64} << 20;
 
-void PeekBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
-void TailTopic(std::string_view body, const MessageCall& call, const Respond& respond);
+AsyncResponse PeekBacklog(Steps& steps, std::string_view body);
+AsyncResponse TailTopic(Steps& steps, std::string_view body);
 
 }  // namespace sluice::admin

@@ -26,118 +26,70 @@ bool MatchesSchema(const api::TopicSchemas& accepted, std::string_view data) {
          });
 }
 
-// Takes the sources in turn: looks one up, checks the permission, and sends its letters.
-class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
- public:
-  LetterRedrive(RedriveContext context, std::function<void(const Status&)> done)
-      : context_(std::move(context)), done_(std::move(done)) {}
+using Letters = std::deque<core::BatchedMessage>;
 
-  void Start(const std::vector<core::BatchedMessage>& all) {
-    for (const core::BatchedMessage& letter : all) {
-      if (const auto name = SourceOfLetter(letter.view())) {
-        by_source_[*name].push_back(letter);
-      } else {
-        tally().Refuse(letter.id, "no attributes name its original subscription");
-      }
-    }
-    BeginSource();
-  }
+/// Records that the remaining letters of a source stay where they are. The redrive itself goes on.
+Status RefuseAll(const Letters& letters, std::string_view reason, RemovalTally& tally) {
+  for (const core::BatchedMessage& letter : letters) tally.Refuse(letter.id, reason);
+  return {};
+}
 
- private:
-  RemovalTally& tally() { return *context_.tally; }
-  [[nodiscard]] const SubscriptionName& source() const { return by_source_.begin()->first; }
-  std::deque<core::BatchedMessage>& letters() { return by_source_.begin()->second; }
-
-  void BeginSource() {
-    if (by_source_.empty()) return done_(absl::OkStatus());
-    context_.call.Submit(
-        engine::GetSubscription{source()},
-        [self = shared_from_this()](const MessageReply& reply) { self->OnSource(reply); });
-  }
-
-  void OnSource(const MessageReply& reply) {
-    if (!reply.ok() && !absl::IsNotFound(reply.status())) return done_(reply.status());
-    const std::string name = source().ToString();
-    if (!reply.ok() && context_.allows("pubsub.subscriptions.get", name)) {
-      return RefuseRest(fmt::format("its original subscription {} does not exist", name));
-    }
-    if (reply.ok()) topic_ = std::get<core::Subscription>(*reply).topic;
-    // Reveals neither the topic nor whether the subscription exists.
-    if (!reply.ok() || !context_.allows("pubsub.topics.publish", topic_.ToString())) {
-      return RefuseRest(
-          fmt::format("this needs the permission pubsub.topics.publish on the topic of {}", name));
-    }
-    checked_ = {};
-    schema_tries_ = 0;
-    Send();
-  }
-
-  void RefuseRest(std::string_view text) {
-    for (const core::BatchedMessage& letter : letters()) tally().Refuse(letter.id, text);
-    letters().clear();
-    Send();
-  }
-
-  void Send() {
-    if (letters().empty()) {
-      by_source_.erase(by_source_.begin());
-      return BeginSource();
-    }
-    core::RedriveRequest request{context_.incarnation, source(), topic_, checked_, {},
-                                 context_.repeats};
-    std::size_t bytes = 0;
-    for (const core::BatchedMessage& letter : letters()) {
-      bytes += letter.bytes();
-      if (!request.letters.empty() && bytes > kCopiedBytesPerStep) break;
-      request.letters.push_back(letter);
-    }
-    context_.call.Submit(
-        engine::RedriveMessages{context_.subscription,
-                                std::make_shared<const core::RedriveRequest>(std::move(request))},
-        [self = shared_from_this()](const MessageReply& reply) { self->OnSent(reply); });
-  }
-
-  void OnSent(const MessageReply& reply) {
-    if (absl::IsNotFound(reply.status()) || absl::IsFailedPrecondition(reply.status())) {
-      return RefuseRest(Message(reply.status()));
-    }
-    if (!reply.ok()) return done_(reply.status());
-    if (const auto* needs = std::get_if<core::SchemaCheckNeeded>(&*reply)) {
-      return CheckSchema(*needs);
-    }
-    for (const core::RemovalOutcome outcome : std::get<core::RemovalReport>(*reply).outcomes) {
-      tally().Add(letters().front().id, outcome,
+/// Sends the letters of one source, whose topic the caller may publish to.
+AsyncStatus SendLetters(Steps& steps, const RedriveContext& context, const SubscriptionName& source,
+                        const TopicName& topic, Letters letters, RemovalTally& tally) {
+  core::AcceptedSchema checked;
+  for (int schema_tries = 0; !letters.empty();) {
+    const auto request = std::make_shared<const core::RedriveRequest>(
+        context.incarnation, source, topic, checked, FirstToCopy(letters), context.repeats);
+    const StatusOr<engine::MessageResult> reply = co_await steps.Run<engine::MessageResult>(
+        engine::RedriveMessages{context.subscription, request});
+    if (absl::IsNotFound(reply.status()) || absl::IsFailedPrecondition(reply.status()))
+      co_return RefuseAll(letters, Message(reply.status()), tally);
+    SLUICE_CO_RETURN_IF_ERROR(reply.status());
+    if (const auto* report = std::get_if<core::RemovalReport>(&*reply)) {
+      for (const core::RemovalOutcome outcome : report->outcomes) {
+        tally.Add(letters.front().id, outcome,
                   "the filter of its original subscription excludes it");
-      letters().pop_front();
+        letters.pop_front();
+      }
+      continue;
     }
-    Send();
-  }
 
-  void CheckSchema(const core::SchemaCheckNeeded& needs) {
-    if (++schema_tries_ > kRedriveSchemaTriesMax) {
-      return RefuseRest("the schema of its topic changes too fast; try again");
-    }
+    if (++schema_tries > kRedriveSchemaTriesMax)
+      co_return RefuseAll(letters, "the schema of its topic changes too fast; try again", tally);
+    const auto& needs = std::get<core::SchemaCheckNeeded>(*reply);
     const auto accepted = api::ParseTopicSchemas(needs);
-    if (!accepted.ok()) return RefuseRest(Message(accepted.status()));
-    checked_ = needs.accepted_schema;
-    for (core::BatchedMessage& letter : std::exchange(letters(), {})) {
+    if (!accepted.ok()) co_return RefuseAll(letters, Message(accepted.status()), tally);
+    checked = needs.accepted_schema;
+    for (core::BatchedMessage& letter : std::exchange(letters, {})) {
       if (MatchesSchema(**accepted, letter.view().data())) {
-        letters().push_back(std::move(letter));
+        letters.push_back(std::move(letter));
       } else {
-        tally().Refuse(letter.id, "its data does not match the schema " + checked_.schema);
+        tally.Refuse(letter.id, "its data does not match the schema " + checked.schema);
       }
     }
-    Send();
   }
+  co_return Status();
+}
 
-  const RedriveContext context_;
-  const std::function<void(const Status&)> done_;
-  std::map<SubscriptionName, std::deque<core::BatchedMessage>> by_source_;
-  // Of the first source.
-  TopicName topic_;
-  core::AcceptedSchema checked_;
-  int schema_tries_ = 0;
-};
+AsyncStatus RedriveToSource(Steps& steps, const RedriveContext& context,
+                            const SubscriptionName& source, Letters letters, RemovalTally& tally) {
+  const auto found = co_await steps.Run<core::Subscription>(engine::GetSubscription{source});
+  if (!found.ok() && !absl::IsNotFound(found.status())) co_return found.status();
+  const std::string name = source.ToString();
+  if (!found.ok() && context.allows("pubsub.subscriptions.get", name)) {
+    co_return RefuseAll(letters, fmt::format("its original subscription {} does not exist", name),
+                        tally);
+  }
+  // Reveals neither the topic nor whether the subscription exists.
+  if (!found.ok() || !context.allows("pubsub.topics.publish", found->topic.ToString())) {
+    co_return RefuseAll(
+        letters,
+        fmt::format("this needs the permission pubsub.topics.publish on the topic of {}", name),
+        tally);
+  }
+  co_return co_await SendLetters(steps, context, source, found->topic, std::move(letters), tally);
+}
 
 }  // namespace
 
@@ -169,9 +121,31 @@ void RemovalTally::Refuse(core::MessageId id, std::string_view text) {
   if (++refused_count <= kListedMax) refused.push_back({id, std::string(text)});
 }
 
-void RedriveLetters(RedriveContext context, const std::vector<core::BatchedMessage>& letters,
-                    std::function<void(const Status&)> done) {
-  std::make_shared<LetterRedrive>(std::move(context), std::move(done))->Start(letters);
+std::vector<core::BatchedMessage> FirstToCopy(const std::deque<core::BatchedMessage>& messages) {
+  std::vector<core::BatchedMessage> first;
+  std::size_t bytes = 0;
+  for (const core::BatchedMessage& message : messages) {
+    bytes += message.bytes();
+    if (!first.empty() && bytes > kCopiedBytesPerStep) break;
+    first.push_back(message);
+  }
+  return first;
+}
+
+AsyncStatus RedriveLetters(Steps& steps, const RedriveContext& context,
+                           const std::vector<core::BatchedMessage>& letters, RemovalTally& tally) {
+  std::map<SubscriptionName, Letters> by_source;
+  for (const core::BatchedMessage& letter : letters) {
+    if (const auto source = SourceOfLetter(letter.view())) {
+      by_source[*source].push_back(letter);
+    } else {
+      tally.Refuse(letter.id, "no attributes name its original subscription");
+    }
+  }
+  for (auto& [source, own] : by_source)
+    SLUICE_CO_RETURN_IF_ERROR(
+        co_await RedriveToSource(steps, context, source, std::move(own), tally));
+  co_return Status();
 }
 
 }  // namespace sluice::admin

@@ -7,16 +7,17 @@
 // redrive is therefore checked like a publish: the caller must be allowed to publish to the topic
 // of that subscription, and the message must match the topic's schema.
 //
-// Threading: only one thread at a time may work on a redrive. Callbacks run on the worker (a shared
-// thread pool).
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "admin/messages/message_call.h"
+#include "admin/steps.h"
 #include "core/messages/requests.h"
 
 namespace sluice::admin {
@@ -45,18 +46,19 @@ struct RemovalTally {
 };
 
 struct RedriveContext {
-  MessageCall call;
   SubscriptionName subscription;  // The subscription whose backlog holds the dead letters.
   core::Incarnation incarnation = 0;
   PermissionCheck allows;
-  RemovalTally* tally = nullptr;  // Must stay valid until `done` is called.
-  bool repeats = false;           // As in core::RedriveRequest.
+  bool repeats = false;  // As in core::RedriveRequest.
 };
 
-/// Redrives `letters`, and records the outcome of each in `context.tally`. Then calls `done` with
-/// OK, or with the error that ended the redrive early.
+/// Returns as many of the first messages as one command may copy, and at least one.
+[[nodiscard]] std::vector<core::BatchedMessage> FirstToCopy(
+    const std::deque<core::BatchedMessage>& messages);
+
+/// Redrives `letters`, and records the outcome of each in `tally`. An error ends the redrive early.
 /// Requires: `letters` is in ascending order.
-void RedriveLetters(RedriveContext context, const std::vector<core::BatchedMessage>& letters,
-                    std::function<void(const Status&)> done);
+AsyncStatus RedriveLetters(Steps& steps, const RedriveContext& context,
+                           const std::vector<core::BatchedMessage>& letters, RemovalTally& tally);
 
 }  // namespace sluice::admin

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -55,179 +54,128 @@ void AddRetryOutcome(core::MessageId id, core::RetryOutcome outcome, RemovalTall
   }
 }
 
-class BacklogChange : public std::enable_shared_from_this<BacklogChange> {
- public:
-  /// Only a redrive needs `allows`.
-  BacklogChange(BacklogAction action, MessageSelection selection, const MessageCall& call,
-                PermissionCheck allows, Respond respond)
-      : action_(action),
-        selection_(std::move(selection)),
-        call_(call),
-        allows_(std::move(allows)),
-        respond_(std::move(respond)) {}
+/// Returns the command for the pending messages, or for as many of the first as one step copies.
+engine::MessageCommand CommandForPending(BacklogAction action, const MessageSelection& selection,
+                                         core::Incarnation incarnation,
+                                         const std::deque<core::BatchedMessage>& pending) {
+  const SubscriptionName& name = selection.subscription();
+  if (action == BacklogAction::kSetAside)
+    return engine::SetAsideMessages{name, incarnation, FirstToCopy(pending)};
+  std::vector<core::MessageSequence> sequences;
+  sequences.reserve(pending.size());
+  for (const core::BatchedMessage& message : pending) sequences.push_back(message.sequence);
+  if (action == BacklogAction::kRetry)
+    return engine::RetryMessages{name, incarnation, std::move(sequences)};
+  return engine::DeleteMessages{name, incarnation, std::move(sequences), selection.are_replaced()};
+}
 
-  void Read() {
-    std::optional<engine::PeekMessages> read = selection_.NextRead();
-    if (!read) return Finish();
-    call_.Submit(*std::move(read), [self = shared_from_this()](const MessageReply& reply) {
-      if (!reply.ok()) return self->Fail(reply.status());
-      self->OnPage(std::get<core::MessagePage>(*reply));
-    });
+/// Records the outcomes in `result`, and removes their messages from `pending`.
+void CountOutcomes(const engine::MessageResult& result, std::deque<core::BatchedMessage>& pending,
+                   RemovalTally& tally) {
+  if (const auto* retried = std::get_if<core::RetryReport>(&result)) {
+    for (const core::RetryOutcome outcome : retried->outcomes) {
+      AddRetryOutcome(pending.front().id, outcome, &tally);
+      pending.pop_front();
+    }
+    return;
   }
-
- private:
-  void OnPage(const core::MessagePage& page) {
-    if (incarnation_ == 0) incarnation_ = page.subscription;
-    if (incarnation_ != page.subscription) {
-      return Fail(Aborted("subscription \"{}\" was deleted and created again",
-                          selection_.subscription().ToString()));
-    }
-    const std::vector<core::BatchedMessage> chosen = selection_.Choose(page);
-    if (chosen.empty()) return Read();
-    if (action_ != BacklogAction::kRedrive) {
-      pending_.assign(chosen.begin(), chosen.end());
-      return ChangePending();
-    }
-    RedriveLetters(
-        {call_, selection_.subscription(), incarnation_, allows_, &tally_, selection_.repeats()},
-        chosen, [self = shared_from_this()](const Status& status) {
-          if (!status.ok()) return self->Fail(status);
-          self->Read();
-        });
+  const auto& report = std::get<core::RemovalReport>(result);
+  tally.leased += report.leased;
+  for (const core::RemovalOutcome outcome : report.outcomes) {
+    tally.Add(pending.front().id, outcome,
+              "it would be lost, because every subscription of the dead letter topic has a "
+              "filter that excludes it");
+    pending.pop_front();
   }
+}
 
-  void ChangePending() {
-    if (pending_.empty()) return Read();
-    call_.Submit(NextCommand(), [self = shared_from_this()](const MessageReply& reply) {
-      if (!reply.ok()) return self->Fail(reply.status());
-      self->Count(*reply);
-      self->ChangePending();
-    });
-  }
-
-  /// Returns the command for the pending messages, or for as many of the first as one step copies.
-  [[nodiscard]] engine::MessageCommand NextCommand() const {
-    const SubscriptionName& name = selection_.subscription();
-    if (action_ == BacklogAction::kSetAside) {
-      engine::SetAsideMessages command{name, incarnation_, {}};
-      std::size_t bytes = 0;
-      for (const core::BatchedMessage& message : pending_) {
-        bytes += message.bytes();
-        if (!command.messages.empty() && bytes > kCopiedBytesPerStep) break;
-        command.messages.push_back(message);
-      }
-      return command;
+/// Only a redrive needs `allows`.
+AsyncStatus ChangeSelected(Steps& steps, BacklogAction action, MessageSelection& selection,
+                           const PermissionCheck& allows, RemovalTally& tally) {
+  core::Incarnation incarnation = 0;
+  while (const std::optional<engine::PeekMessages> read = selection.NextRead()) {
+    SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<core::MessagePage>(*read));
+    if (incarnation == 0) incarnation = page.subscription;
+    if (incarnation != page.subscription) {
+      co_return Aborted("subscription \"{}\" was deleted and created again",
+                        selection.subscription().ToString());
     }
-    std::vector<core::MessageSequence> sequences;
-    sequences.reserve(pending_.size());
-    for (const core::BatchedMessage& message : pending_) sequences.push_back(message.sequence);
-    if (action_ == BacklogAction::kRetry) {
-      return engine::RetryMessages{name, incarnation_, std::move(sequences)};
+    const std::vector<core::BatchedMessage> chosen = selection.Choose(page);
+    if (action == BacklogAction::kRedrive) {
+      const RedriveContext context{selection.subscription(), incarnation, allows,
+                                   selection.repeats()};
+      SLUICE_CO_RETURN_IF_ERROR(co_await RedriveLetters(steps, context, chosen, tally));
+      continue;
     }
-    return engine::DeleteMessages{name, incarnation_, std::move(sequences),
-                                  selection_.are_replaced()};
-  }
-
-  void Count(const engine::MessageResult& result) {
-    if (const auto* retried = std::get_if<core::RetryReport>(&result)) {
-      for (const core::RetryOutcome outcome : retried->outcomes) {
-        AddRetryOutcome(TakePendingId(), outcome, &tally_);
-      }
-      return;
-    }
-    const auto& report = std::get<core::RemovalReport>(result);
-    tally_.leased += report.leased;
-    for (const core::RemovalOutcome outcome : report.outcomes) {
-      tally_.Add(TakePendingId(), outcome,
-                 "it would be lost, because every subscription of the dead letter topic has a "
-                 "filter that excludes it");
+    for (std::deque pending(chosen.begin(), chosen.end()); !pending.empty();) {
+      SLUICE_CO_ASSIGN_OR_RETURN(const auto result,
+                                 co_await steps.Run<engine::MessageResult>(
+                                     CommandForPending(action, selection, incarnation, pending)));
+      CountOutcomes(result, pending, tally);
     }
   }
+  co_return Status();
+}
 
-  core::MessageId TakePendingId() {
-    const core::MessageId id = pending_.front().id;
-    pending_.pop_front();
-    return id;
+net::HttpResponse ChangeResponse(BacklogAction action, const MessageSelection& selection,
+                                 RemovalTally tally) {
+  for (const core::MessageId id : selection.missing()) tally.Miss(id);
+  std::ranges::sort(tally.not_found);
+  std::ranges::sort(tally.refused, {}, &RemovalTally::Refusal::id);
+  responses::MessagesChanged result;
+  result.changed = tally.changed;
+  for (const core::MessageId id : tally.not_found) result.not_found.push_back(fmt::to_string(id));
+  result.refused_count = tally.refused_count;
+  for (const RemovalTally::Refusal& each : tally.refused) {
+    result.refused.push_back({fmt::to_string(each.id), each.text});
   }
+  if (tally.leased > 0) result.leased = tally.leased;
+  if (action == BacklogAction::kDelete)
+    return OkResponse(responses::MessagesDeleted{result.changed, result.not_found, result.leased});
+  if (action != BacklogAction::kRedrive) return OkResponse(result);
+  const std::uint64_t doubtful = selection.maybe_redriven();
+  return OkResponse(responses::MessagesRedriven{
+      result.changed, result.not_found, result.refused_count, result.refused,
+      doubtful > 0 ? std::optional(doubtful) : std::nullopt});
+}
 
-  void Send(net::HttpResponse response) {
-    const bool is_queued = action_ == BacklogAction::kRedrive || action_ == BacklogAction::kRetry;
-    respond_(WithWorkCount(is_queued ? WorkChange::kQueued : WorkChange::kRemoved, tally_.changed,
-                           std::move(response)));
+AsyncResponse ChangeBacklog(Steps& steps, BacklogAction action, std::string_view body,
+                            PermissionCheck allows = nullptr) {
+  SLUICE_CO_ASSIGN_OR_RETURN(MessageSelection selection, MessageSelection::Parse(body));
+  if (selection.repeats() && action != BacklogAction::kRedrive)
+    co_return InvalidArgument("again: only messages:redrive accepts it");
+  if (selection.are_replaced() && action != BacklogAction::kDelete)
+    co_return InvalidArgument("replaced: only messages:delete accepts it");
+  RemovalTally tally;
+  Status status = co_await ChangeSelected(steps, action, selection, allows, tally);
+  if (!status.ok() && tally.changed > 0) {
+    status =
+        Status(status.code(), fmt::format("{} ({} {} before this error)", Message(status),
+                                          Counted(tally.changed, "message"), ParticipleOf(action)));
   }
-
-  void Fail(const Status& status) {
-    if (tally_.changed == 0) return Send(ErrorResponse(status));
-    Send(ErrorResponse(Status(
-        status.code(), fmt::format("{} ({} {} before this error)", Message(status),
-                                   Counted(tally_.changed, "message"), ParticipleOf(action_)))));
-  }
-
-  void Finish() {
-    for (const core::MessageId id : selection_.missing()) tally_.Miss(id);
-    std::ranges::sort(tally_.not_found);
-    std::ranges::sort(tally_.refused, {}, &RemovalTally::Refusal::id);
-    responses::MessagesChanged result;
-    result.changed = tally_.changed;
-    for (const core::MessageId id : tally_.not_found)
-      result.not_found.push_back(fmt::to_string(id));
-    result.refused_count = tally_.refused_count;
-    for (const RemovalTally::Refusal& each : tally_.refused) {
-      result.refused.push_back({fmt::to_string(each.id), each.text});
-    }
-    if (tally_.leased > 0) result.leased = tally_.leased;
-    if (action_ == BacklogAction::kDelete) {
-      Send(OkResponse(responses::MessagesDeleted{result.changed, result.not_found, result.leased}));
-    } else if (action_ == BacklogAction::kRedrive) {
-      const std::uint64_t doubtful = selection_.maybe_redriven();
-      Send(OkResponse(responses::MessagesRedriven{
-          result.changed, result.not_found, result.refused_count, result.refused,
-          doubtful > 0 ? std::optional(doubtful) : std::nullopt}));
-    } else {
-      Send(OkResponse(result));
-    }
-  }
-
-  const BacklogAction action_;
-  MessageSelection selection_;
-  const MessageCall call_;
-  const PermissionCheck allows_;
-  const Respond respond_;
-  core::Incarnation incarnation_ = 0;
-  std::deque<core::BatchedMessage> pending_;  // The selected messages of the current page.
-  RemovalTally tally_;
-};
-
-void StartChange(BacklogAction action, std::string_view body, const MessageCall& call,
-                 const Respond& respond, PermissionCheck allows = nullptr) {
-  StatusOr<MessageSelection> selection = MessageSelection::Parse(body);
-  if (!selection.ok()) return respond(ErrorResponse(selection.status()));
-  if (selection->repeats() && action != BacklogAction::kRedrive)
-    return respond(ErrorResponse(InvalidArgument("again: only messages:redrive accepts it")));
-  if (selection->are_replaced() && action != BacklogAction::kDelete)
-    return respond(ErrorResponse(InvalidArgument("replaced: only messages:delete accepts it")));
-  std::make_shared<BacklogChange>(action, *std::move(selection), call, std::move(allows), respond)
-      ->Read();
+  const bool is_queued = action == BacklogAction::kRedrive || action == BacklogAction::kRetry;
+  co_return WithWorkCount(
+      is_queued ? WorkChange::kQueued : WorkChange::kRemoved, tally.changed,
+      status.ok() ? ChangeResponse(action, selection, tally) : ErrorResponse(status));
 }
 
 }  // namespace
 
-void RedriveFromBacklog(std::string_view body, const MessageCall& call, PermissionCheck allows,
-                        const Respond& respond) {
+AsyncResponse RedriveFromBacklog(Steps& steps, std::string_view body, PermissionCheck allows) {
   SLUICE_CHECK(allows != nullptr, "a redrive checks permissions");
-  StartChange(BacklogAction::kRedrive, body, call, respond, std::move(allows));
+  return ChangeBacklog(steps, BacklogAction::kRedrive, body, std::move(allows));
 }
 
-void DeleteFromBacklog(std::string_view body, const MessageCall& call, const Respond& respond) {
-  StartChange(BacklogAction::kDelete, body, call, respond);
+AsyncResponse DeleteFromBacklog(Steps& steps, std::string_view body) {
+  return ChangeBacklog(steps, BacklogAction::kDelete, body);
 }
 
-void SetAsideFromBacklog(std::string_view body, const MessageCall& call, const Respond& respond) {
-  StartChange(BacklogAction::kSetAside, body, call, respond);
+AsyncResponse SetAsideFromBacklog(Steps& steps, std::string_view body) {
+  return ChangeBacklog(steps, BacklogAction::kSetAside, body);
 }
 
-void RetryInBacklog(std::string_view body, const MessageCall& call, const Respond& respond) {
-  StartChange(BacklogAction::kRetry, body, call, respond);
+AsyncResponse RetryInBacklog(Steps& steps, std::string_view body) {
+  return ChangeBacklog(steps, BacklogAction::kRetry, body);
 }
 
 }  // namespace sluice::admin

@@ -5,23 +5,20 @@
 // steps, and each step is durable before the next begins. All calls take the same request:
 //   POST /admin/v1/messages:ACTION {"subscription", "ids" | "source", "filter" | "all"}
 //
-// Threading: `respond` and `allows` run on the worker (a shared thread pool). If the request is
-// invalid, `respond` runs immediately on the calling thread.
-// Failure: errors are sent to the client as JSON responses, which say how many messages were
-// changed before the error.
+// Threading, ownership and failure: the rules in steps.h apply. An error says how many messages
+// were changed before it.
 
 #include <string_view>
 
-#include "admin/json_response.h"
 #include "admin/messages/message_call.h"
 #include "admin/messages/message_redrive.h"
+#include "admin/steps.h"
 
 namespace sluice::admin {
 
-void RedriveFromBacklog(std::string_view body, const MessageCall& call, PermissionCheck allows,
-                        const Respond& respond);
-void DeleteFromBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
-void SetAsideFromBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
-void RetryInBacklog(std::string_view body, const MessageCall& call, const Respond& respond);
+AsyncResponse RedriveFromBacklog(Steps& steps, std::string_view body, PermissionCheck allows);
+AsyncResponse DeleteFromBacklog(Steps& steps, std::string_view body);
+AsyncResponse SetAsideFromBacklog(Steps& steps, std::string_view body);
+AsyncResponse RetryInBacklog(Steps& steps, std::string_view body);
 
 }  // namespace sluice::admin
