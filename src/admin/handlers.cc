@@ -17,6 +17,7 @@
 #include "admin/dead_letters/dead_letters.h"
 #include "admin/dead_letters/edited_redrive.h"
 #include "admin/explain/job.h"
+#include "admin/explain/messages.h"
 #include "admin/explain/queue.h"
 #include "admin/faults/injector.h"
 #include "admin/faults/queue_faults.h"
@@ -134,19 +135,17 @@ MessageAccess SubscriptionAccessOf(const Context& api, const Request& request,
   return {.responses = ResponseAccessOf(api, request, resource), .may_read_endpoint = true};
 }
 
-void ExplainJob(Context& api, const Request& request, const std::string& name,
-                const Respond& respond) {
+AsyncResponse ExplainJob(const Context& api, const Request& request, Steps& steps,
+                         const std::string& name) {
   const bool may_get = Allows(api, request, "cloudscheduler.jobs.get", name);
   const ResponseAccess access =
       may_get ? ResponseAccessOf(api, request, name) : ResponseAccess::kDenied;
-  SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name, /*needs_warnings=*/true}),
-                       respond, [&api, may_get, access, respond](const core::Job& job) {
-                         responses::Job explanation = JobExplanation(job, access);
-                         if (!may_get) explanation.url.reset();
-                         if (may_get && explanation.url)
-                           explanation.header_lines = HeaderLinesOf(api, job.name);
-                         respond(OkResponse(explanation));
-                       });
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const auto job, co_await steps.Run<core::Job>(engine::GetJob{name, /*needs_warnings=*/true}));
+  responses::Job explanation = JobExplanation(job, access);
+  if (!may_get) explanation.url.reset();
+  if (explanation.url) explanation.header_lines = HeaderLinesOf(api, job.name);
+  co_return OkResponse(explanation);
 }
 
 }  // namespace
@@ -242,31 +241,28 @@ Response GetHistory(Context& api, const Request& request) {
 
 // --- Queues, tasks and messages ---
 
-void GetExplanation(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse GetExplanation(Context& api, const Request& request, Steps& steps) {
   const std::string_view name = PathAfter("/explain/", request);
-  const StatusOr<std::string> decoded = DecodeName(name);
-  if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
-  if (JobName::Parse(*decoded).ok()) return ExplainJob(api, request, *decoded, respond);
-  if (MessageExplainer::IsFor(name)) {
-    const std::string_view resource = MessageExplainer::ResourceOf(*decoded);
+  SLUICE_CO_ASSIGN_OR_RETURN(const std::string decoded, DecodeName(name));
+  if (JobName::Parse(decoded).ok()) co_return co_await ExplainJob(api, request, steps, decoded);
+  if (NamesTopicOrSubscription(name)) {
+    const std::string_view resource = MessageResourceOf(decoded);
     MessageAccess readable = SubscriptionAccessOf(api, request, resource);
     readable.may_peek = Allows(api, request, "sluice.messages.peek", resource);
     if (readable.may_read_endpoint) readable.header_lines = HeaderLinesOf(api, resource);
-    return api.messages.Explain(name, readable, respond);
+    co_return co_await ExplainMessages(steps, name, std::move(readable));
   }
-  const ResponseAccess responses = ResponseAccessOf(api, request, *decoded);
-  if (const auto queue = QueueName::Parse(*decoded); queue.ok()) {
+  const ResponseAccess responses = ResponseAccessOf(api, request, decoded);
+  if (const auto queue = QueueName::Parse(decoded); queue.ok()) {
     const DiskState disk = !api.is_space_low ? DiskState::kHasRoom
                            : Allows(api, request, "sluice.resources.overview", "")
                                ? DiskState::kFullWithHolders
                                : DiskState::kFull;
-    return ExplainQueue(*queue, *api.parts.engine, *api.parts.worker, respond, responses, disk,
-                        HeaderLinesOf(api, *decoded));
+    co_return co_await ExplainQueue(steps, *queue, responses, disk, HeaderLinesOf(api, decoded));
   }
-  const StatusOr<TaskName> task = TaskName::Parse(*decoded);
-  if (!task.ok()) return respond(ErrorResponse(task.status()));
-  FindAndExplainTask(*task, responses, Allows(api, request, "cloudtasks.tasks.fullView", *decoded),
-                     *api.parts.engine, *api.parts.worker, respond);
+  SLUICE_CO_ASSIGN_OR_RETURN(const TaskName task, TaskName::Parse(decoded));
+  co_return co_await FindAndExplainTask(steps, task, responses,
+                                        Allows(api, request, "cloudtasks.tasks.fullView", decoded));
 }
 
 AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps) {

@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "admin/erasure/running_erasures.h"
-#include "admin/explain/messages.h"
+#include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
 #include "admin/idle/idle_waits.h"
 #include "admin/idle/time_runs.h"
@@ -106,7 +106,6 @@ struct Context {
   explicit Context(Dependencies dependencies) : parts(std::move(dependencies)) {}
 
   const Dependencies parts;
-  MessageExplainer messages{*parts.engine, *parts.worker};
   Overview overview{*parts.engine, *parts.worker, parts.removals};
   StatsScan<core::SubscriptionStats> subscriptions{*parts.engine, *parts.worker};
   IdleWaits waits{*parts.engine, *parts.worker, /*is_time_virtual=*/parts.virtual_clock != nullptr};
@@ -172,13 +171,13 @@ AsyncResponse GetCaller(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetResourceHistory(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps);
+AsyncResponse GetExplanation(Context& api, const Request& request, Steps& steps);
 
 /// A handler that calls `respond` exactly once, possibly after it has returned, because it waits
 /// for a timer, a thread or another node. The request is valid only until the handler returns.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
-void GetExplanation(Context& api, const Request& request, const Respond& respond);
 void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
 void AddQueueFault(Context& api, const Request& request, const Respond& respond);
 void WriteBackup(Context& api, const Request& request, const Respond& respond);

@@ -92,8 +92,8 @@ class FailedTasks : public ::testing::Test {
     return response_;
   }
   Json Explain(std::string_view id) {
-    FindAndExplainTask(TestTask("q", id), access_, false, engine_, inline_, Keep());
-    return response_;
+    return Call(
+        [&](Steps& steps) { return FindAndExplainTask(steps, TestTask("q", id), access_, false); });
   }
   Json List(Json body) {
     body["queue"] = TestQueue("q").ToString();
@@ -101,8 +101,7 @@ class FailedTasks : public ::testing::Test {
         [this, text = body.dump()](Steps& steps) { return ListTasks(steps, text, access_); });
   }
   Json Queue() {
-    ExplainQueue(TestQueue("q"), engine_, inline_, Keep(), access_);
-    return response_;
+    return Call([this](Steps& steps) { return ExplainQueue(steps, TestQueue("q"), access_); });
   }
   static std::vector<std::string> Ids(const Json& rows) {
     std::vector<std::string> ids;

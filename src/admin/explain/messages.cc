@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "admin/explain/message_causes.h"
+#include "admin/messages/message_call.h"
 #include "api/pubsub/inactive_settings.h"
 #include "base/value_text.h"
 
@@ -148,7 +149,7 @@ StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
   }
   engine::ExplainSubscription command;
   std::string_view subscription = decoded;
-  if (const std::size_t at = MessageExplainer::ResourceOf(decoded).size();
+  if (const std::size_t at = MessageResourceOf(decoded).size();
       subscription.substr(at).starts_with(kMessagesPart)) {
     SLUICE_ASSIGN_OR_RETURN(command.message,
                             ParseMessageId(subscription.substr(at + kMessagesPart.size())));
@@ -203,12 +204,12 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
   return result;
 }
 
-bool MessageExplainer::IsFor(std::string_view name) {
+bool NamesTopicOrSubscription(std::string_view name) {
   const std::string_view collection = CollectionOf(name);
   return collection == SubscriptionCollection::kName || collection == TopicCollection::kName;
 }
 
-std::string_view MessageExplainer::ResourceOf(std::string_view name) {
+std::string_view MessageResourceOf(std::string_view name) {
   int slashes = 0;
   for (std::size_t i = 0; i < name.size(); ++i) {
     if (name[i] == '/' && ++slashes == 4) return name.substr(0, i);
@@ -216,18 +217,13 @@ std::string_view MessageExplainer::ResourceOf(std::string_view name) {
   return name;
 }
 
-void MessageExplainer::Explain(std::string_view name, MessageAccess access,
-                               const Respond& respond) {
-  StatusOr<engine::MessageCommand> command = ParseExplain(name);
-  if (!command.ok()) return respond(ErrorResponse(command.status()));
-  call_.Submit(*std::move(command), [this, access, respond](const MessageReply& reply) {
-    if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-    if (const auto* topic = std::get_if<core::TopicExplanation>(&*reply)) {
-      return respond(OkResponse(TopicResponse(*topic, call_.now())));
-    }
-    const auto& subscription = std::get<core::SubscriptionExplanation>(*reply);
-    respond(OkResponse(SubscriptionResponse(subscription, call_.now(), access)));
-  });
+AsyncResponse ExplainMessages(Steps& steps, std::string_view name, MessageAccess access) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::MessageCommand command, ParseExplain(name));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto result, co_await steps.Run<engine::MessageResult>(command));
+  if (const auto* topic = std::get_if<core::TopicExplanation>(&result))
+    co_return OkResponse(TopicResponse(*topic, steps.now()));
+  const auto& subscription = std::get<core::SubscriptionExplanation>(result);
+  co_return OkResponse(SubscriptionResponse(subscription, steps.now(), access));
 }
 
 }  // namespace sluice::admin

@@ -21,10 +21,10 @@ namespace {
 using ::testing::HasSubstr;
 using Json = nlohmann::json;
 
-class ExplainMessages : public ::testing::Test {
+class ExplainMessagesTest : public ::testing::Test {
  protected:
   Json Explain(std::string_view name, MessageAccess access = {}) {
-    explainer_.Explain(name, access, [this](net::HttpResponse response) { Take(response); });
+    Take(RunCall(engine_, [&](Steps& steps) { return ExplainMessages(steps, name, access); }));
     return response_;
   }
   Json Peek(std::string_view body) {
@@ -45,21 +45,19 @@ class ExplainMessages : public ::testing::Test {
   core::testing::MessageMachineHarness& world() { return engine_.world(); }
 
   front::testing::MessageEngine engine_;
-  env::InlineExecutor inline_;
-  MessageExplainer explainer_{engine_, inline_};
   int status_ = 0;
   Json response_;
 };
 
-TEST_F(ExplainMessages, DistinguishesItsNamesFromThoseOfTasks) {
-  EXPECT_TRUE(MessageExplainer::IsFor("projects/p/subscriptions/sub"));
-  EXPECT_TRUE(MessageExplainer::IsFor("projects/p/subscriptions/sub/messages/1"));
-  EXPECT_TRUE(MessageExplainer::IsFor("projects/p/topics/top"));
-  EXPECT_FALSE(MessageExplainer::IsFor("projects/p/locations/topics/queues/q/tasks/t"));
-  EXPECT_FALSE(MessageExplainer::IsFor("topics"));
+TEST_F(ExplainMessagesTest, DistinguishesItsNamesFromThoseOfTasks) {
+  EXPECT_TRUE(NamesTopicOrSubscription("projects/p/subscriptions/sub"));
+  EXPECT_TRUE(NamesTopicOrSubscription("projects/p/subscriptions/sub/messages/1"));
+  EXPECT_TRUE(NamesTopicOrSubscription("projects/p/topics/top"));
+  EXPECT_FALSE(NamesTopicOrSubscription("projects/p/locations/topics/queues/q/tasks/t"));
+  EXPECT_FALSE(NamesTopicOrSubscription("topics"));
 }
 
-TEST_F(ExplainMessages, ASubscriptionHasReasonsWarningsAndStats) {
+TEST_F(ExplainMessagesTest, ASubscriptionHasReasonsWarningsAndStats) {
   world().MakeTopic("top");
   world().MakeTopic("dead");
   core::SubscriptionConfig config;
@@ -79,7 +77,7 @@ TEST_F(ExplainMessages, ASubscriptionHasReasonsWarningsAndStats) {
   EXPECT_EQ(response["message"]["ordering_key"], "key");
 }
 
-TEST_F(ExplainMessages, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessages) {
+TEST_F(ExplainMessagesTest, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessages) {
   world().MakeTopic("top");
   EXPECT_THAT(Explain("projects/p/topics/top")["summary"].get<std::string>(), HasSubstr("dropped"));
   world().MakeTopic("kept", {.retention = absl::Hours(1)});
@@ -90,7 +88,7 @@ TEST_F(ExplainMessages, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessag
 
 constexpr MessageAccess kMayReadAll{ResponseAccess::kAllowed, true, true};
 
-TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSaysSo) {
+TEST_F(ExplainMessagesTest, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSaysSo) {
   world().MakeTopic("top");
   world().MakeTopic("dead");
   world().MakeSubscription("sub", "top",
@@ -113,7 +111,7 @@ TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSay
   EXPECT_EQ(Explain("projects/p/subscriptions/all")["backlog"], 1) << "the advice works";
 }
 
-TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
+TEST_F(ExplainMessagesTest, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
   world().MakeTopic("top");
   world().MakeSubscription("sub", "top", {.is_ordered = true});
   world().PublishData("top", {"bad", "b", "c"}, "customer\n12");
@@ -134,7 +132,7 @@ TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
             "Yg==");
 }
 
-TEST_F(ExplainMessages, AFailedPushHasItsResponseForThoseWhoMayReadIt) {
+TEST_F(ExplainMessagesTest, AFailedPushHasItsResponseForThoseWhoMayReadIt) {
   world().MakeTopic("top");
   core::SubscriptionConfig config;
   config.push = core::PushTarget{.endpoint = "http://x/"};
@@ -159,7 +157,7 @@ TEST_F(ExplainMessages, AFailedPushHasItsResponseForThoseWhoMayReadIt) {
   EXPECT_EQ(Explain("projects/p/subscriptions/sub")["status"], "HEALTHY");
 }
 
-TEST_F(ExplainMessages, MessagesThatNeverArriveAreExplained) {
+TEST_F(ExplainMessagesTest, MessagesThatNeverArriveAreExplained) {
   world().MakeTopic("top");
   world().PublishData("top", {"early"});
   world().MakeSubscription("messages", "top", {.filter = "attributes:Kind"});
@@ -176,7 +174,7 @@ TEST_F(ExplainMessages, MessagesThatNeverArriveAreExplained) {
   EXPECT_EQ(Explain("projects/p/subscriptions/messages")["status"], "PAUSED");
 }
 
-TEST_F(ExplainMessages, InvalidRequestsAreRefused) {
+TEST_F(ExplainMessagesTest, InvalidRequestsAreRefused) {
   world().MakeTopic("top");
   world().MakeSubscription("sub", "top");
   Explain("projects/p/subscriptions/none");
@@ -199,7 +197,7 @@ TEST_F(ExplainMessages, InvalidRequestsAreRefused) {
   }
 }
 
-TEST_F(ExplainMessages, APageOfABacklogHasMessagesAndTheNextPosition) {
+TEST_F(ExplainMessagesTest, APageOfABacklogHasMessagesAndTheNextPosition) {
   world().MakeTopic("top");
   world().MakeSubscription("sub", "top");
   world().Publish("top", {{"hi", "", {{"a", "1"}}}, {"b"}});
@@ -214,7 +212,7 @@ TEST_F(ExplainMessages, APageOfABacklogHasMessagesAndTheNextPosition) {
   EXPECT_FALSE(rest.contains("next_after"));
 }
 
-TEST_F(ExplainMessages, LargeMessagesAreSpreadOverPages) {
+TEST_F(ExplainMessagesTest, LargeMessagesAreSpreadOverPages) {
   world().MakeTopic("top");
   world().MakeSubscription("sub", "top");
   world().PublishData("top", {std::string(kPeekBytesMax, 'x'), "b"});
@@ -223,7 +221,7 @@ TEST_F(ExplainMessages, LargeMessagesAreSpreadOverPages) {
   EXPECT_EQ(first["next_after"], "1");
 }
 
-TEST_F(ExplainMessages, AKeyIsBlockedFromItsFirstFailureEvenIfAnotherMessageFailsMore) {
+TEST_F(ExplainMessagesTest, AKeyIsBlockedFromItsFirstFailureEvenIfAnotherMessageFailsMore) {
   world().MakeTopic("top");
   world().MakeSubscription("sub", "top", {.is_ordered = true});
   world().PublishData("top", {"alone"});

@@ -16,7 +16,6 @@
 #include "admin/explain/key.h"
 #include "admin/explain/queue_status.h"
 #include "admin/explain/task.h"
-#include "admin/submit_all.h"
 #include "base/counted.h"
 #include "base/dropped_dead_letters.h"
 #include "base/google_phrases.h"
@@ -254,18 +253,14 @@ std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
-/// Calls `then` with the name of the queue's events topic if that topic does not exist, and with an
-/// empty name otherwise. The topic is always on the queue's shard.
-void FindMissingEventsTopic(const core::Queue& queue, engine::Engine& engine, env::Executor& worker,
-                            std::function<void(std::string_view)> then) {
+/// Returns the name of the queue's events topic if that topic does not exist, and an empty name
+/// otherwise. The topic is always on the queue's shard.
+env::Task<std::string> FindMissingEventsTopic(Steps& steps, const core::Queue& queue) {
   const StatusOr<TopicName> topic = TopicName::Parse(
       core::TopicsIn(queue.name.location.project, queue.config.targets.http().headers).events);
-  if (!topic.ok()) return then({});
-  SubmitAll(engine, worker, Commands(engine::MessageCommand(engine::GetTopic{*topic})),
-            [name = topic->ToString(),
-             then = std::move(then)](const std::vector<engine::Reply>& replies) {
-              then(absl::IsNotFound(replies[0].status()) ? name : std::string_view());
-            });
+  if (!topic.ok()) co_return "";
+  const engine::Reply reply = co_await steps.Run(engine::GetTopic{*topic});
+  co_return absl::IsNotFound(reply.status()) ? topic->ToString() : "";
 }
 
 }  // namespace
@@ -322,38 +317,29 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   return result;
 }
 
-void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  const Respond& respond, ResponseAccess responses, DiskState disk,
-                  const HeaderLines& header_lines) {
-  const auto render = [&engine, &worker, respond, responses, disk,
-                       header_lines](const std::vector<engine::Reply>& replies) {
-    for (const engine::Reply& reply : replies) {
-      if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-    }
-    const auto& queue = std::get<core::Queue>(*replies[0]);
-    const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
-    // The queue was deleted between the two commands.
-    if (stats.empty()) {
-      return respond(
-          ErrorResponse(NotFound("{}: {}", google_phrase::kQueueMissing, queue.name.ToString())));
-    }
-    const std::string holders = disk == DiskState::kFullWithHolders
-                                    ? engine::DescribeSpaceHolders(engine.Metrics().space.holders)
-                                    : "";
-    FindMissingEventsTopic(queue, engine, worker,
-                           [queue, own = stats.front().stats, now = engine.now(), respond,
-                            responses, disk, holders, header_lines](std::string_view missing) {
-                             responses::Queue result =
-                                 QueueResponse(queue, own, now, responses, missing);
-                             result.header_lines = header_lines;
-                             if (disk != DiskState::kHasRoom)
-                               result.warnings.push_back(FullDiskWarning(own, holders));
-                             respond(OkResponse(result));
-                           });
-  };
-  SubmitAll(engine, worker,
-            Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}),
-            render);
+AsyncResponse ExplainQueue(Steps& steps, QueueName name, ResponseAccess responses, DiskState disk,
+                           HeaderLines header_lines) {
+  const Replies replies = co_await steps.RunAll(
+      Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}));
+  for (const engine::Reply& reply : replies) SLUICE_CO_RETURN_IF_ERROR(reply.status());
+  const auto& queue = std::get<core::Queue>(*replies[0]);
+  const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
+  // The queue was deleted between the two commands.
+  if (stats.empty())
+    co_return NotFound("{}: {}", google_phrase::kQueueMissing, queue.name.ToString());
+  const Time now = steps.now();
+  const std::string missing_topic = co_await FindMissingEventsTopic(steps, queue);
+  responses::Queue result =
+      QueueResponse(queue, stats.front().stats, now, responses, missing_topic);
+  result.header_lines = std::move(header_lines);
+  if (disk != DiskState::kHasRoom) {
+    const std::string holders =
+        disk == DiskState::kFullWithHolders
+            ? engine::DescribeSpaceHolders(steps.engine().Metrics().space.holders)
+            : "";
+    result.warnings.push_back(FullDiskWarning(stats.front().stats, holders));
+  }
+  co_return OkResponse(result);
 }
 
 }  // namespace sluice::admin

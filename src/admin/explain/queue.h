@@ -4,18 +4,14 @@
 // Explains why a queue is not sending tasks. The explanation has the queue's status and statistics,
 // its last failure, and the reasons why its next task is waiting.
 //
-// Threading: `respond` runs on the worker (a shared thread pool).
-// Ownership: the engine and the worker must stay alive until the response is sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstdint>
 #include <string_view>
 
 #include "admin/explain/response.h"
-#include "admin/json_response.h"
+#include "admin/steps.h"
 #include "base/names.h"
-#include "engine/engine.h"
-#include "env/executor.h"
 #include "responses/tasks.h"
 #include "sluice/time.h"
 
@@ -24,9 +20,9 @@ namespace sluice::admin {
 /// kFullWithHolders also names the resources that take the most space, which may belong to others.
 enum class DiskState : std::uint8_t { kHasRoom, kFull, kFullWithHolders };
 
-void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
-                  const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied,
-                  DiskState disk = DiskState::kHasRoom, const HeaderLines& header_lines = {});
+AsyncResponse ExplainQueue(Steps& steps, QueueName name,
+                           ResponseAccess responses = ResponseAccess::kDenied,
+                           DiskState disk = DiskState::kHasRoom, HeaderLines header_lines = {});
 
 /// Describes a queue. If the queue publishes its events to a topic that does not exist, pass that
 /// topic's name as `missing_events_topic`, and the result has a warning about it. Only ExplainQueue

@@ -5,25 +5,13 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
-#include <vector>
 
 #include "absl/strings/match.h"
 #include "admin/json_response.h"
-#include "admin/submit_all.h"
 #include "base/dead_letter_attributes.h"
 #include "base/text.h"
 
 namespace sluice::admin {
-
-void MessageCall::Submit(engine::MessageCommand command,
-                         std::function<void(const MessageReply&)> done) const {
-  SubmitAll(*engine_, *worker_, Commands(std::move(command)),
-            [then = std::move(done)](std::vector<engine::Reply> replies) {
-              if (!replies[0].ok()) return then(replies[0].status());
-              then(std::get<engine::MessageResult>(std::move(*replies[0])));
-            });
-}
 
 StatusOr<core::MessageId> ParseMessageId(std::string_view text) {
   const auto id = ParseNumber<core::MessageId>(text);

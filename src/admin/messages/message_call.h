@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Helpers that the `messages:*` calls share for submitting commands to the engine and for parsing
-// requests.
+// Helpers that the `messages:*` calls share for parsing requests and selecting messages.
 //
-// Threading: any thread may call these functions. Callbacks run on the worker (a shared thread
-// pool).
-// Ownership: the engine and the worker must outlive the replies.
+// Threading: any thread may call these functions.
 // Failure: the parsing functions return INVALID_ARGUMENT, with a message that says what is invalid.
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,8 +14,6 @@
 #include "admin/text_filter.h"
 #include "base/message_names.h"
 #include "core/messages/batch.h"
-#include "engine/engine.h"
-#include "env/executor.h"
 #include "responses/requests.h"
 
 namespace sluice::admin {
@@ -28,20 +22,6 @@ namespace sluice::admin {
 inline constexpr std::size_t kMessagesPerStep = 1000;
 /// The maximum size of the messages that one command copies, unless it has only one message.
 inline constexpr std::size_t kCopiedBytesPerStep = std::size_t{4} << 20;
-
-using MessageReply = StatusOr<engine::MessageResult>;
-
-class MessageCall {
- public:
-  MessageCall(engine::Engine& engine, env::Executor& worker) : engine_(&engine), worker_(&worker) {}
-
-  void Submit(engine::MessageCommand command, std::function<void(const MessageReply&)> done) const;
-  [[nodiscard]] Time now() const { return engine_->now(); }
-
- private:
-  engine::Engine* engine_;
-  env::Executor* worker_;
-};
 
 StatusOr<core::MessageId> ParseMessageId(std::string_view text);
 /// Parses the required field `subscription`.

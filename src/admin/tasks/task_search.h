@@ -6,19 +6,15 @@
 // search takes the latest task of that name among the dead letters, the recently completed tasks
 // and the history.
 //
-// Threading: `respond` runs on the worker (a shared thread pool).
-// Ownership: the engine and the worker must stay alive until the response is sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include "admin/explain/response.h"
-#include "admin/json_response.h"
+#include "admin/steps.h"
 #include "base/names.h"
-#include "engine/engine.h"
-#include "env/executor.h"
 
 namespace sluice::admin {
 
-void FindAndExplainTask(const TaskName& name, ResponseAccess responses, bool shows_request,
-                        engine::Engine& engine, env::Executor& worker, const Respond& respond);
+AsyncResponse FindAndExplainTask(Steps& steps, TaskName name, ResponseAccess responses,
+                                 bool shows_request);
 
 }  // namespace sluice::admin
