@@ -277,12 +277,12 @@ AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps) {
                    ResponseAccessOf(api, request, ResourceInBody(request, "queue")));
 }
 
-void HandleDeadLetters(Context& api, const Request& request, const Respond& respond) {
-  auto parsed = ParseDeadLetterRequest(PathAfter(":", request), request.body);
-  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
-  parsed->responses = ResponseAccessOf(api, request, parsed->queue.ToString());
-  if (parsed->edit) return RedriveEdited(api, request, *std::move(parsed), respond);
-  RunDeadLetters(*std::move(parsed), *api.parts.engine, *api.parts.worker, respond);
+AsyncResponse HandleDeadLetters(Context& api, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(auto parsed,
+                             ParseDeadLetterRequest(PathAfter(":", request), request.body));
+  parsed.responses = ResponseAccessOf(api, request, parsed.queue.ToString());
+  if (parsed.edit) co_return co_await RedriveEdited(api, request, steps, std::move(parsed));
+  co_return co_await RunDeadLetters(steps, parsed);
 }
 
 // --- Virtual time and fault injection ---

@@ -172,13 +172,13 @@ AsyncResponse GetResourceHistory(Context& api, const Request& request, Steps& st
 AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetExplanation(Context& api, const Request& request, Steps& steps);
+AsyncResponse HandleDeadLetters(Context& api, const Request& request, Steps& steps);
 
 /// A handler that calls `respond` exactly once, possibly after it has returned, because it waits
 /// for a timer, a thread or another node. The request is valid only until the handler returns.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
-void HandleDeadLetters(Context& api, const Request& request, const Respond& respond);
 void AddQueueFault(Context& api, const Request& request, const Respond& respond);
 void WriteBackup(Context& api, const Request& request, const Respond& respond);
 void GetCluster(Context& api, const Request& request, const Respond& respond);

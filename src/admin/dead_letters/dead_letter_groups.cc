@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -25,109 +24,83 @@ struct CauseGroup {
   core::Sequence example = 0;  // the latest
 };
 
-/// A running request, whose steps are defined in order. Its callbacks keep it alive.
-class LetterGrouping : public std::enable_shared_from_this<LetterGrouping> {
- public:
-  LetterGrouping(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                 Respond respond)
-      : request_(std::move(request)),
-        engine_(engine),
-        worker_(worker),
-        respond_(std::move(respond)) {}
+using CauseGroups = absl::flat_hash_map<std::string, CauseGroup>;  // by cause
 
-  void Begin() { Scan(request_.selection, &LetterGrouping::Count, &LetterGrouping::ReadExamples); }
+void AddToGroup(const core::DeadLetter& letter, ResponseAccess responses, CauseGroups& groups) {
+  const std::string cause = FailureOf(letter).CauseKey(responses);
+  if (groups.size() >= kCausesCountedMax && !groups.contains(cause)) return;
+  CauseGroup& group = groups[cause];
+  if (group.count++ == 0) group.first_end_time = letter.end_time;
+  group.last_end_time = letter.end_time;
+  group.example = letter.task.body->sequence;
+}
 
- private:
-  bool Count(const core::DeadLetter& letter) {
-    if (!budget_.Take(letter)) return false;
-    if (!request_.Selects(letter)) return true;
-    ++count_;
-    counted_.Add(letter);
-    const std::string cause = FailureOf(letter).CauseKey(request_.responses);
-    if (groups_.size() >= kCausesCountedMax && !groups_.contains(cause)) return true;
-    CauseGroup& group = groups_[cause];
-    if (group.count++ == 0) group.first_end_time = letter.end_time;
-    group.last_end_time = letter.end_time;
-    group.example = letter.task.body->sequence;
-    return true;
-  }
+std::vector<core::Sequence> ExamplesOfLargest(const CauseGroups& groups) {
+  std::vector<const CauseGroup*> largest;
+  largest.reserve(groups.size());
+  for (const auto& [cause, group] : groups) largest.push_back(&group);
+  std::ranges::sort(largest, [](const CauseGroup* a, const CauseGroup* b) {
+    return std::tie(a->count, a->last_end_time, a->example) >
+           std::tie(b->count, b->last_end_time, b->example);
+  });
+  largest.resize(std::min(largest.size(), kDeadLetterGroupsMax));
+  std::vector<core::Sequence> examples;
+  examples.reserve(largest.size());
+  for (const CauseGroup* group : largest) examples.push_back(group->example);
+  return examples;
+}
 
-  void ReadExamples() {
-    std::vector<const CauseGroup*> largest;
-    largest.reserve(groups_.size());
-    for (const auto& [cause, group] : groups_) largest.push_back(&group);
-    std::ranges::sort(largest, [](const CauseGroup* a, const CauseGroup* b) {
-      return std::tie(a->count, a->last_end_time, a->example) >
-             std::tie(b->count, b->last_end_time, b->example);
-    });
-    largest.resize(std::min(largest.size(), kDeadLetterGroupsMax));
-    if (largest.empty()) return Finish();
-    core::DeadLetterSelection examples;
-    for (const CauseGroup* group : largest) examples.sequences.push_back(group->example);
-    Scan(std::move(examples), &LetterGrouping::AddRow, &LetterGrouping::Finish);
-  }
-
-  /// A group whose example was redriven or deleted meanwhile gets no row.
-  bool AddRow(const core::DeadLetter& example) {
-    const AttemptFailure failure = FailureOf(example);
-    const std::string cause = failure.CauseKey(request_.responses);
-    const CauseGroup& group = groups_[cause];
-    responses::DeadLetterGroup row{
-        .cause = cause,
-        .text = failure.Describe(request_.responses),
-        .count = group.count,
-        .first_end_time = TimeText(group.first_end_time),
-        .last_end_time = TimeText(group.last_end_time),
-        .example =
-            DeadLetterResponse(request_.queue, example, /*is_full=*/false, request_.responses)};
-    if (failure.http_status != 0) row.http_status = failure.http_status;
-    rows_.push_back(std::move(row));
-    shown_count_ += group.count;
-    return true;
-  }
-
-  void Finish() {
-    responses::DeadLetterGroups result{.count = count_, .groups = std::move(rows_)};
-    if (shown_count_ < count_) result.other_count = count_ - shown_count_;
-    if (dropped_ > 0) result.dropped = dropped_;
-    result.is_complete = !budget_.is_spent();
-    if (count_ > 0) result.through = counted_.ToToken();
-    respond_(OkResponse(result));
-  }
-
-  void Scan(core::DeadLetterSelection selection,
-            bool (LetterGrouping::*visit)(const core::DeadLetter&),
-            void (LetterGrouping::*next)()) {
-    selection.count_max = kLettersPerScanStep;
-    const auto self = shared_from_this();
-    ScanDeadLetters(
-        {request_.queue, std::move(selection)}, engine_, worker_,
-        [self, visit](const core::DeadLetter& letter) { return (*self.*visit)(letter); },
-        [self, next](const Status& status, std::uint64_t dropped) {
-          self->dropped_ = dropped;
-          if (!status.ok()) return self->respond_(ErrorResponse(status));
-          (*self.*next)();
-        });
-  }
-
-  const DeadLetterRequest request_;
-  engine::Engine& engine_;
-  env::Executor& worker_;
-  const Respond respond_;
-  ScanBudget budget_{request_.allows_partial, respond_};
-  ReadLetters counted_;
-  absl::flat_hash_map<std::string, CauseGroup> groups_;  // by cause
-  std::uint64_t count_ = 0;
-  std::uint64_t dropped_ = 0;
-  std::uint64_t shown_count_ = 0;  // of the groups in rows_
-  std::vector<responses::DeadLetterGroup> rows_;
-};
+responses::DeadLetterGroup GroupRow(const DeadLetterRequest& request,
+                                    const core::DeadLetter& example, CauseGroups& groups) {
+  const AttemptFailure failure = FailureOf(example);
+  const std::string cause = failure.CauseKey(request.responses);
+  const CauseGroup& group = groups[cause];
+  responses::DeadLetterGroup row{
+      .cause = cause,
+      .text = failure.Describe(request.responses),
+      .count = group.count,
+      .first_end_time = TimeText(group.first_end_time),
+      .last_end_time = TimeText(group.last_end_time),
+      .example = DeadLetterResponse(request.queue, example, /*is_full=*/false, request.responses)};
+  if (failure.http_status != 0) row.http_status = failure.http_status;
+  return row;
+}
 
 }  // namespace
 
-void GroupDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                      const Respond& respond) {
-  std::make_shared<LetterGrouping>(std::move(request), engine, worker, respond)->Begin();
+AsyncResponse GroupDeadLetters(Steps& steps, const DeadLetterRequest& request) {
+  responses::DeadLetterGroups result;
+  ScanBudget budget(request.allows_partial, steps);
+  ReadLetters counted;
+  CauseGroups groups;
+  const auto count = [&](const core::DeadLetter& letter) {
+    if (!budget.Take(letter)) return false;
+    if (!request.Selects(letter)) return true;
+    ++result.count;
+    counted.Add(letter);
+    AddToGroup(letter, request.responses, groups);
+    return true;
+  };
+  engine::ListDeadLetters list{request.queue, request.selection};
+  list.selection.count_max = kLettersPerScanStep;
+  SLUICE_CO_ASSIGN_OR_RETURN(std::uint64_t dropped, co_await ScanDeadLetters(steps, list, count));
+
+  // A group whose example was redriven or deleted meanwhile gets no row.
+  std::uint64_t shown_count = 0;
+  const auto add_row = [&](const core::DeadLetter& example) {
+    shown_count += result.groups.emplace_back(GroupRow(request, example, groups)).count;
+    return true;
+  };
+  if (!groups.empty()) {
+    list.selection = {.sequences = ExamplesOfLargest(groups), .count_max = kLettersPerScanStep};
+    SLUICE_CO_ASSIGN_OR_RETURN(dropped, co_await ScanDeadLetters(steps, list, add_row));
+  }
+
+  if (shown_count < result.count) result.other_count = result.count - shown_count;
+  if (dropped > 0) result.dropped = dropped;
+  result.is_complete = !budget.is_spent();
+  if (result.count > 0) result.through = counted.ToToken();
+  co_return OkResponse(result);
 }
 
 }  // namespace sluice::admin

@@ -5,16 +5,12 @@
 // of their failure, which is the error without its ids, numbers and times (see explain/failure.h).
 // It then reads one example for each of the largest groups.
 //
-// Threading: `respond` runs on the worker (a shared thread pool).
-// Ownership: the engine and the worker must stay alive until the response is sent.
-// Failure: errors are sent to the client as JSON responses.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 
 #include "admin/dead_letters/dead_letter_request.h"
-#include "admin/json_response.h"
-#include "engine/engine.h"
-#include "env/executor.h"
+#include "admin/steps.h"
 
 namespace sluice::admin {
 
@@ -25,7 +21,6 @@ inline constexpr std::size_t kDeadLetterGroupsMax = 50;
 /// belong to no group.
 inline constexpr std::size_t kCausesCountedMax = 20'000;
 
-void GroupDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                      const Respond& respond);
+AsyncResponse GroupDeadLetters(Steps& steps, const DeadLetterRequest& request);
 
 }  // namespace sluice::admin

@@ -6,21 +6,14 @@
 // cause has to read the full records. A scan skips tasks that were created after it began, so it
 // ends even if tasks keep failing.
 //
-// Threading: any thread may start a scan. The callbacks run on the worker (a shared thread pool),
-// one at a time.
-// Ownership: the engine and the worker must outlive the callbacks.
-// Failure: `done` receives the status of the command that failed.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <utility>
 
-#include "admin/json_response.h"
 #include "admin/steps.h"
 #include "core/tasks/model.h"
-#include "engine/engine.h"
-#include "env/executor.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -35,8 +28,8 @@ inline constexpr std::size_t kPartialScanBytesMax = std::size_t{64} << 20;
 /// client has left.
 class ScanBudget {
  public:
-  ScanBudget(bool allows_partial, Respond respond)
-      : allows_partial_(allows_partial), respond_(std::move(respond)) {}
+  ScanBudget(bool allows_partial, const Steps& steps)
+      : allows_partial_(allows_partial), steps_(steps) {}
 
   /// Returns false if the scan must stop before `letter`. It always allows the first one.
   bool Take(const core::DeadLetter& letter);
@@ -44,20 +37,11 @@ class ScanBudget {
 
  private:
   bool allows_partial_;
-  Respond respond_;
+  const Steps& steps_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
   bool is_spent_ = false;
 };
-
-/// Receives the outcome, and how many dead letters the queue has lost to a limit.
-using ScanDone = std::function<void(const Status&, std::uint64_t dropped)>;
-
-/// Calls `visit` for each selected dead letter, and then calls `done`. The scan stops early if
-/// `visit` returns false. `first` is the command for the first step, and says which dead letters to
-/// select. Each step reads up to `first.selection.count_max` dead letters.
-void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
-                     std::function<bool(const core::DeadLetter&)> visit, ScanDone done);
 
 /// Calls `visit` for each selected dead letter, until it returns false. `next` is the command for
 /// the first step, and says which dead letters to select. Each step reads up to its `count_max`.

@@ -5,20 +5,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "admin/audit.h"
 #include "admin/dead_letters/dead_letter_groups.h"
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/explain/ended_task.h"
-#include "admin/submit_all.h"
 #include "base/json_codec.h"
 #include "engine/engine.h"
 
@@ -68,10 +65,8 @@ class MissingLetters {
 
 class LetterPage {
  public:
-  LetterPage(DeadLetterRequest request, const Respond& respond)
-      : request_(std::move(request)),
-        missing_(request_),
-        budget_(request_.allows_partial, respond) {}
+  LetterPage(const DeadLetterRequest& request, const Steps& steps)
+      : request_(request), missing_(request), budget_(request.allows_partial, steps) {}
 
   /// False if `letter` belongs to the next page.
   bool Add(const core::DeadLetter& letter) {
@@ -101,7 +96,7 @@ class LetterPage {
   }
 
  private:
-  const DeadLetterRequest request_;
+  const DeadLetterRequest& request_;
   MissingLetters missing_;
   ScanBudget budget_;
   std::vector<responses::DeadLetter> rows_;
@@ -110,168 +105,151 @@ class LetterPage {
   bool has_more_ = false;
 };
 
-void ListLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                 const Respond& respond) {
+AsyncResponse ListLetters(Steps& steps, const DeadLetterRequest& request) {
   engine::ListDeadLetters first{request.queue, request.selection};
   // One more than the page shows whether there is a next one.
   first.selection.count_max = request.selects_by_content()
                                   ? kLettersPerScanStep
                                   : std::min(kLettersPerScanStep, request.selection.count_max + 1);
-  const auto page = std::make_shared<LetterPage>(std::move(request), respond);
-  ScanDeadLetters(
-      std::move(first), engine, worker,
-      [page](const core::DeadLetter& letter) { return page->Add(letter); },
-      [page, respond](const Status& status, std::uint64_t dropped) {
-        respond(status.ok() ? OkResponse(page->Take(dropped)) : ErrorResponse(status));
-      });
+  LetterPage page(request, steps);
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const std::uint64_t dropped,
+      co_await ScanDeadLetters(steps, first, std::bind_front(&LetterPage::Add, &page)));
+  co_return OkResponse(page.Take(dropped));
 }
 
 // --- Redrive and delete ---
 
-/// A running request. If a step needs more than the heads of its dead letters, it first reads them,
-/// and then changes those that match by their ids. Its callbacks keep it alive.
-class LetterChange : public std::enable_shared_from_this<LetterChange> {
+/// The ids of the tasks in a step, if it has read its dead letters.
+using TaskIds = std::map<core::Sequence, std::string>;
+
+/// What a redrive or a delete has done so far.
+class ChangedLetters {
  public:
-  LetterChange(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-               Respond respond)
-      : request_(std::move(request)),
-        engine_(engine),
-        worker_(worker),
-        respond_(std::move(respond)),
-        next_(request_.selection),
-        missing_(request_) {
-    next_.count_max = kLettersPerStep;
-  }
+  explicit ChangedLetters(const DeadLetterRequest& request)
+      : request_(request), missing_(request) {}
 
-  void Step() {
-    task_ids_.clear();
-    const bool needs_names = request_.verb == Verb::kDelete && deleted_.size() < kNamesReportedMax;
-    if (request_.selects_by_content() || needs_names) {
-      return Submit(engine::ListDeadLetters{request_.queue, next_}, &LetterChange::OnRead);
-    }
-    Submit(Change(next_), &LetterChange::OnSelectedAndChanged);
-  }
-
- private:
-  void OnRead(const core::DeadLetterStep& step) {
-    Advance(step);
-    core::DeadLetterSelection chosen{.are_replaced = request_.selection.are_replaced};
-    for (const core::DeadLetter& letter : step.letters) {
-      if (!request_.Selects(letter)) continue;
-      chosen.sequences.push_back(letter.task.body->sequence);
-      task_ids_[letter.task.body->sequence] = letter.task.body->task_id;
-    }
-    if (chosen.sequences.empty()) return Continue();
-    Submit(Change(chosen), &LetterChange::OnChanged);
-  }
-
-  void OnSelectedAndChanged(const core::DeadLetterStep& step) {
-    Advance(step);
-    OnChanged(step);
-  }
-
-  void OnChanged(const core::DeadLetterStep& step) {
-    done_count_ += step.sent.size() + step.deleted.size();
+  void Add(const core::DeadLetterStep& step, const TaskIds& task_ids) {
+    const auto found = [&](core::Sequence sequence) {
+      missing_.Found(sequence);
+      if (task_ids.contains(sequence)) missing_.Found(task_ids.at(sequence));
+    };
+    count_ += step.sent.size() + step.deleted.size();
     for (const core::DeadLetterStep::Sent& sent : step.sent) {
-      Found(sent.sequence);
+      found(sent.sequence);
       if (redriven_.size() == kNamesReportedMax) continue;
       redriven_.push_back({std::to_string(sent.sequence), FullName(sent.new_id)});
     }
-    for (const core::Sequence sequence : step.taken) {
-      Found(sequence);
-      taken_.push_back(sequence);
-    }
-    for (const core::Sequence sequence : step.copied) {
-      Found(sequence);
-      copied_.push_back(sequence);
-    }
+    std::ranges::for_each(step.taken, found);
+    taken_.append_range(step.taken);
+    std::ranges::for_each(step.copied, found);
+    copied_.append_range(step.copied);
     for (const core::Sequence sequence : step.deleted) {
-      Found(sequence);
-      if (deleted_.size() == kNamesReportedMax || !task_ids_.contains(sequence)) continue;
-      deleted_.push_back(FullName(task_ids_[sequence]));
+      found(sequence);
+      if (needs_names() && task_ids.contains(sequence))
+        deleted_.push_back(FullName(task_ids.at(sequence)));
     }
-    Continue();
   }
 
-  void Advance(const core::DeadLetterStep& step) {
-    next_.after = step.next;
-    // Excludes dead letters of tasks that this request redrives and that fail again.
-    if (next_.sequence_before == 0) next_.sequence_before = step.sequence_end;
+  [[nodiscard]] std::uint64_t count() const { return count_; }
+  /// Whether the response has room for the names of more deleted tasks.
+  [[nodiscard]] bool needs_names() const {
+    return request_.verb == Verb::kDelete && deleted_.size() < kNamesReportedMax;
   }
 
-  void Continue() {
-    if (next_.after) return Step();
-    if (request_.verb == Verb::kRedrive) {
-      responses::DeadLettersRedriven result{.redriven = done_count_,
-                                            .name_taken = IdTexts(taken_),
-                                            .tasks = std::move(redriven_),
-                                            .not_found = missing_.Ids(request_)};
-      if (!copied_.empty()) result.already_replayed = IdTexts(copied_);
-      return Finish(OkResponse(result));
+  [[nodiscard]] net::HttpResponse ToResponse() const {
+    if (request_.verb == Verb::kDelete) {
+      return OkResponse(responses::DeadLettersDeleted{
+          .deleted = count_, .deleted_tasks = deleted_, .not_found = missing_.Ids(request_)});
     }
-    Finish(OkResponse(responses::DeadLettersDeleted{.deleted = done_count_,
-                                                    .deleted_tasks = std::move(deleted_),
-                                                    .not_found = missing_.Ids(request_)}));
+    responses::DeadLettersRedriven result{.redriven = count_,
+                                          .name_taken = IdTexts(taken_),
+                                          .tasks = redriven_,
+                                          .not_found = missing_.Ids(request_)};
+    if (!copied_.empty()) result.already_replayed = IdTexts(copied_);
+    return OkResponse(result);
   }
 
-  void Fail(const Status& status) {
-    if (done_count_ == 0) return Finish(ErrorResponse(status));
-    Finish(ErrorResponse(Status(
-        status.code(), fmt::format("{} dead letters were processed and the rest are unchanged: {}",
-                                   done_count_, Message(status)))));
-  }
-
-  void Finish(net::HttpResponse response) {
-    const WorkChange change =
-        request_.verb == Verb::kDelete ? WorkChange::kRemoved : WorkChange::kQueued;
-    respond_(WithWorkCount(change, done_count_, std::move(response)));
-  }
-
-  void Found(core::Sequence sequence) {
-    missing_.Found(sequence);
-    if (task_ids_.contains(sequence)) missing_.Found(task_ids_[sequence]);
-  }
-
+ private:
   [[nodiscard]] std::string FullName(const std::string& task_id) const {
     return TaskName{request_.queue, task_id}.ToString();
   }
 
-  [[nodiscard]] engine::Command Change(const core::DeadLetterSelection& selection) const {
-    if (request_.verb == Verb::kDelete) return engine::DeleteDeadLetters{request_.queue, selection};
-    return engine::RedriveDeadLetters{request_.queue, selection};
-  }
-
-  void Submit(engine::Command command, void (LetterChange::*next)(const core::DeadLetterStep&)) {
-    SubmitAll(engine_, worker_, Commands(std::move(command)),
-              [self = shared_from_this(), next](const std::vector<engine::Reply>& replies) {
-                if (!replies[0].ok()) return self->Fail(replies[0].status());
-                (*self.*next)(std::get<core::DeadLetterStep>(*replies[0]));
-              });
-  }
-
-  const DeadLetterRequest request_;
-  engine::Engine& engine_;
-  env::Executor& worker_;
-  const Respond respond_;
-  core::DeadLetterSelection next_;                  // of the next step
-  std::map<core::Sequence, std::string> task_ids_;  // of this step, if it was read
+  const DeadLetterRequest& request_;
   MissingLetters missing_;
-  std::uint64_t done_count_ = 0;
+  std::uint64_t count_ = 0;
   std::vector<core::Sequence> taken_;
   std::vector<core::Sequence> copied_;
   std::vector<responses::RedrivenTask> redriven_;
   std::vector<std::string> deleted_;
 };
 
+engine::Command ChangeCommand(const DeadLetterRequest& request,
+                              const core::DeadLetterSelection& selection) {
+  if (request.verb == Verb::kDelete) return engine::DeleteDeadLetters{request.queue, selection};
+  return engine::RedriveDeadLetters{request.queue, selection};
+}
+
+/// Changes those of `letters` that the request selects.
+AsyncStatus ChangeReadLetters(Steps& steps, const DeadLetterRequest& request,
+                              const std::vector<core::DeadLetter>& letters,
+                              ChangedLetters& changed) {
+  core::DeadLetterSelection chosen{.are_replaced = request.selection.are_replaced};
+  TaskIds task_ids;
+  for (const core::DeadLetter& letter : letters) {
+    if (!request.Selects(letter)) continue;
+    chosen.sequences.push_back(letter.task.body->sequence);
+    task_ids[letter.task.body->sequence] = letter.task.body->task_id;
+  }
+  if (chosen.sequences.empty()) co_return Status();
+  SLUICE_CO_ASSIGN_OR_RETURN(
+      const auto step, co_await steps.Run<core::DeadLetterStep>(ChangeCommand(request, chosen)));
+  changed.Add(step, task_ids);
+  co_return Status();
+}
+
+AsyncStatus ChangeAllLetters(Steps& steps, const DeadLetterRequest& request,
+                             ChangedLetters& changed) {
+  core::DeadLetterSelection next = request.selection;
+  next.count_max = kLettersPerStep;
+  do {
+    core::DeadLetterStep step;
+    // If a step needs more than the heads of its dead letters, it reads them first.
+    if (request.selects_by_content() || changed.needs_names()) {
+      SLUICE_CO_ASSIGN_OR_RETURN(step, co_await steps.Run<core::DeadLetterStep>(
+                                           engine::ListDeadLetters{request.queue, next}));
+      SLUICE_CO_RETURN_IF_ERROR(co_await ChangeReadLetters(steps, request, step.letters, changed));
+    } else {
+      SLUICE_CO_ASSIGN_OR_RETURN(
+          step, co_await steps.Run<core::DeadLetterStep>(ChangeCommand(request, next)));
+      changed.Add(step, {});
+    }
+    next.after = step.next;
+    // Excludes dead letters of tasks that this request redrives and that fail again.
+    if (next.sequence_before == 0) next.sequence_before = step.sequence_end;
+  } while (next.after);
+  co_return Status();
+}
+
+AsyncResponse ChangeLetters(Steps& steps, const DeadLetterRequest& request) {
+  ChangedLetters changed(request);
+  Status status = co_await ChangeAllLetters(steps, request, changed);
+  if (!status.ok() && changed.count() > 0) {
+    status = Status(status.code(),
+                    fmt::format("{} dead letters were processed and the rest are unchanged: {}",
+                                changed.count(), Message(status)));
+  }
+  co_return WithWorkCount(
+      request.verb == Verb::kDelete ? WorkChange::kRemoved : WorkChange::kQueued, changed.count(),
+      status.ok() ? changed.ToResponse() : ErrorResponse(status));
+}
+
 }  // namespace
 
-void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                    const Respond& respond) {
-  if (request.verb == Verb::kList) return ListLetters(std::move(request), engine, worker, respond);
-  if (request.verb == Verb::kGroups) {
-    return GroupDeadLetters(std::move(request), engine, worker, respond);
-  }
-  std::make_shared<LetterChange>(std::move(request), engine, worker, respond)->Step();
+AsyncResponse RunDeadLetters(Steps& steps, const DeadLetterRequest& request) {
+  if (request.verb == Verb::kList) return ListLetters(steps, request);
+  if (request.verb == Verb::kGroups) return GroupDeadLetters(steps, request);
+  return ChangeLetters(steps, request);
 }
 
 }  // namespace sluice::admin

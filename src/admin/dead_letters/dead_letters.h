@@ -6,22 +6,13 @@
 // durable before the next one begins. A request never redrives a task twice, even if the task fails
 // again in the meantime.
 //
-// Threading: any thread may start a request.
-// Ownership: the engine and the worker (a shared thread pool) must stay alive until the response is
-// sent.
+// Threading, ownership and failure: the rules in steps.h apply.
 
 #include "admin/dead_letters/dead_letter_request.h"
-#include "admin/json_response.h"
-#include "env/executor.h"
-
-namespace sluice::engine {
-class Engine;
-}  // namespace sluice::engine
+#include "admin/steps.h"
 
 namespace sluice::admin {
 
-/// Runs the request, and calls `respond` exactly once, on `worker`.
-void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
-                    const Respond& respond);
+AsyncResponse RunDeadLetters(Steps& steps, const DeadLetterRequest& request);
 
 }  // namespace sluice::admin

@@ -16,86 +16,50 @@
 namespace sluice::admin::handlers {
 namespace {
 
-/// A running call, whose steps are defined in order. Its callbacks keep it alive.
-class EditedRedrive : public std::enable_shared_from_this<EditedRedrive> {
- public:
-  EditedRedrive(const Context& api, Request http, DeadLetterRequest request, Respond respond)
-      : api_(api),
-        http_(std::move(http)),
-        request_(std::move(request)),
-        respond_(std::move(respond)) {}
-
-  void Begin() {
-    SubmitAll(*api_.parts.engine, *api_.parts.worker,
-              Commands(engine::GetQueue{request_.queue},
-                       engine::ListDeadLetters{request_.queue, request_.selection}),
-              [self = shared_from_this()](const std::vector<engine::Reply>& replies) {
-                const Status status = self->OnLetter(replies[0], replies[1]);
-                if (!status.ok()) self->respond_(ErrorResponse(status));
-              });
-  }
-
- private:
-  Status OnLetter(const engine::Reply& queue, const engine::Reply& listing) {
-    SLUICE_RETURN_IF_ERROR(queue.status());
-    SLUICE_RETURN_IF_ERROR(listing.status());
-    const auto& letters = std::get<core::DeadLetterStep>(*listing).letters;
-    if (letters.empty()) {
-      const std::string id = std::to_string(request_.selection.sequences.front());
-      respond_(OkResponse(responses::DeadLettersRedriven{.not_found = std::vector{id}}));
-      return {};
-    }
-    targets_ = std::get<core::Queue>(*queue).config.targets;
-    task_ = letters.front().task.body;
-    core::NewTask edited{.task_id = task_->task_id, .dispatch_deadline = task_->dispatch_deadline};
-    if (task_->retry) edited.retry = *task_->retry;
-    SLUICE_ASSIGN_OR_RETURN(edited.request, request_.edit->ApplyTo(task_->request));
-    SLUICE_RETURN_IF_ERROR(
-        front::CheckTaskSize(edited, request_.queue.ToString(), api_.parts.engine->now()));
-    SLUICE_RETURN_IF_ERROR(CheckActAs(core::AccountOfToken(edited.request.token)));
-    SLUICE_RETURN_IF_ERROR(
-        CheckActAs(front::AccountThatTaskRedirects(edited.request, targets_.http())));
-    const core::KeySelection key{.key = core::NamedKeyOf(edited.request, targets_), .count_max = 1};
-    request_.selection.edited_request =
-        std::make_shared<const core::HttpRequest>(std::move(edited.request));
-    SubmitOne<core::KeyPage>(api_, engine::ListKeys{request_.queue, key, 0}, respond_,
-                             std::bind_front(&EditedRedrive::OnKey, shared_from_this()));
-    return {};
-  }
-
-  void OnKey(const core::KeyPage& page) {
-    const Status status = CheckEditTakesEffect(
-        task_->request, *request_.selection.edited_request,
-        page.keys.empty() ? core::KeySettings() : page.keys.front().settings, targets_.http());
-    if (!status.ok()) return respond_(ErrorResponse(status));
-    RunDeadLetters(std::move(request_), *api_.parts.engine, *api_.parts.worker, respond_);
-  }
-
-  [[nodiscard]] Status CheckActAs(std::string_view account) const {
-    if (account.empty() || !api_.parts.requires_act_as) return {};
-    const access::CallerPtr caller = front::CallerFrom(http_.caller);
-    if (caller != nullptr && access::MayActAs(caller->grants, account)) return {};
-    return Deny(api_, http_, access::kActAs.name(),
-                access::AccountResource(access::kAnyProject, account),
-                "The edited task would be sent with this account's token.");
-  }
-
-  const Context& api_;
-  const Request http_;
-  DeadLetterRequest request_;
-  const Respond respond_;
-  core::QueueTargets targets_;
-  std::shared_ptr<const core::TaskBody> task_;  // as it has failed
-};
+Status CheckActAs(const Context& api, const Request& http, std::string_view account) {
+  if (account.empty() || !api.parts.requires_act_as) return {};
+  const access::CallerPtr caller = front::CallerFrom(http.caller);
+  if (caller != nullptr && access::MayActAs(caller->grants, account)) return {};
+  return Deny(api, http, access::kActAs.name(),
+              access::AccountResource(access::kAnyProject, account),
+              "The edited task would be sent with this account's token.");
+}
 
 }  // namespace
 
-void RedriveEdited(const Context& api, const Request& http, DeadLetterRequest request,
-                   const Respond& respond) {
-  const Status allowed = Require(api, http, "cloudtasks.tasks.create", request.queue.ToString(),
-                                 "An edit sends a request that the queue has not had before.");
-  if (!allowed.ok()) return respond(ErrorResponse(allowed));
-  std::make_shared<EditedRedrive>(api, http, std::move(request), respond)->Begin();
+AsyncResponse RedriveEdited(const Context& api, const Request& http, Steps& steps,
+                            DeadLetterRequest request) {
+  SLUICE_CO_RETURN_IF_ERROR(Require(api, http, "cloudtasks.tasks.create", request.queue.ToString(),
+                                    "An edit sends a request that the queue has not had before."));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto queue,
+                             co_await steps.Run<core::Queue>(engine::GetQueue{request.queue}));
+  const engine::ListDeadLetters list{request.queue, request.selection};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto listed, co_await steps.Run<core::DeadLetterStep>(list));
+  if (listed.letters.empty()) {
+    const std::string id = std::to_string(request.selection.sequences.front());
+    co_return OkResponse(responses::DeadLettersRedriven{.not_found = std::vector{id}});
+  }
+
+  const core::QueueTargets& targets = queue.config.targets;
+  const core::TaskBody& failed = *listed.letters.front().task.body;
+  core::NewTask edited{.task_id = failed.task_id, .dispatch_deadline = failed.dispatch_deadline};
+  if (failed.retry) edited.retry = *failed.retry;
+  SLUICE_CO_ASSIGN_OR_RETURN(edited.request, request.edit->ApplyTo(failed.request));
+  SLUICE_CO_RETURN_IF_ERROR(front::CheckTaskSize(edited, request.queue.ToString(), steps.now()));
+  SLUICE_CO_RETURN_IF_ERROR(CheckActAs(api, http, core::AccountOfToken(edited.request.token)));
+  SLUICE_CO_RETURN_IF_ERROR(
+      CheckActAs(api, http, front::AccountThatTaskRedirects(edited.request, targets.http())));
+
+  const engine::ListKeys find_key{
+      request.queue, {.key = core::NamedKeyOf(edited.request, targets), .count_max = 1}, 0};
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto page, co_await steps.Run<core::KeyPage>(find_key));
+  SLUICE_CO_RETURN_IF_ERROR(CheckEditTakesEffect(
+      failed.request, edited.request,
+      page.keys.empty() ? core::KeySettings() : page.keys.front().settings, targets.http()));
+
+  request.selection.edited_request =
+      std::make_shared<const core::HttpRequest>(std::move(edited.request));
+  co_return co_await RunDeadLetters(steps, request);
 }
 
 }  // namespace sluice::admin::handlers

@@ -13,7 +13,7 @@
 namespace sluice::admin::handlers {
 
 /// Requires: `request` has an edit.
-void RedriveEdited(const Context& api, const Request& http, DeadLetterRequest request,
-                   const Respond& respond);
+AsyncResponse RedriveEdited(const Context& api, const Request& http, Steps& steps,
+                            DeadLetterRequest request);
 
 }  // namespace sluice::admin::handlers

@@ -14,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include <atomic>
 #include "admin/dead_letters/dead_letter_groups.h"
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/dead_letters/dead_letters.h"
@@ -22,7 +21,7 @@
 #include "admin/explain/task.h"
 #include "admin/tasks/task_list.h"
 #include "admin/tasks/task_search.h"
-#include "env/executor.h"
+#include "admin/testing/run_call.h"
 #include "front/tasks/testing/machine_engine.h"
 
 namespace sluice::admin::failed_tasks_test {
@@ -76,20 +75,15 @@ class FailedTasks : public ::testing::Test {
     world().Finish(world().open().front().id, outcome);
   }
 
-  Respond Keep() {
-    return {[this](const net::HttpResponse& sent) { response_ = Json::parse(sent.body); },
-            has_client_left_};
-  }
   Json Call(Steps::Handler handler) {
-    Steps::Start(engine_, inline_, std::move(handler), Keep());
+    response_ = Json::parse(RunCall(engine_, std::move(handler), has_client_left_).body);
     return response_;
   }
   Json Letters(std::string_view verb, Json body = Json::object()) {
     body["queue"] = TestQueue("q").ToString();
     DeadLetterRequest request = ParseDeadLetterRequest(verb, body.dump()).value();
     request.responses = access_;
-    RunDeadLetters(std::move(request), engine_, inline_, Keep());
-    return response_;
+    return Call([&](Steps& steps) { return RunDeadLetters(steps, request); });
   }
   Json Explain(std::string_view id) {
     return Call(
@@ -114,10 +108,9 @@ class FailedTasks : public ::testing::Test {
   core::testing::MachineHarness& world() { return engine_.harness(); }
 
   front::testing::MachineEngine engine_{Limits()};
-  env::InlineExecutor inline_;
   ResponseAccess access_ = ResponseAccess::kAllowed;
   Json response_;
-  std::shared_ptr<std::atomic<bool>> has_client_left_ = std::make_shared<std::atomic<bool>>(false);
+  bool has_client_left_ = false;
 };
 
 TEST_F(FailedTasks, APartialCountStopsAtItsLimitAndAnActionCoversOnlyWhatItCounted) {
@@ -154,7 +147,7 @@ TEST_F(FailedTasks, APartialCountStopsAtItsLimitAndAnActionCoversOnlyWhatItCount
 TEST_F(FailedTasks, AScanStopsWhenItsClientHasLeftButADeleteGoesOn) {
   constexpr std::size_t kLetters = kLettersPerScanStep + 5;
   for (std::size_t i = 0; i < kLetters; ++i) Attempt(std::to_string(i), 400);
-  *has_client_left_ = true;
+  has_client_left_ = true;
   EXPECT_EQ(Letters("groups")["is_complete"], false);
   EXPECT_TRUE(Letters("list", {{"filter", "nowhere"}}).contains("next_page_token"));
   EXPECT_EQ(Letters("delete", {{"filter", "payload"}})["deleted"], kLetters);
