@@ -23,7 +23,6 @@
 #include "admin/faults/queue_faults.h"
 #include "admin/overview/resource_history.h"
 #include "admin/shards/shard_api.h"
-#include "admin/submit_all.h"
 #include "admin/tasks/task_list.h"
 #include "admin/tasks/task_search.h"
 #include "admin/virtual_time.h"
@@ -333,19 +332,16 @@ Response RemoveAllFaults(Context& api, const Request& /*request*/) {
   return OkResponse(responses::RemovedFaults{api.parts.faults->RemoveAll()});
 }
 
-void AddQueueFault(Context& api, const Request& request, const Respond& respond) {
-  if (api.parts.faults == nullptr) return respond(FaultsAreOff());
+AsyncResponse AddQueueFault(Context& api, const Request& request, Steps& steps) {
+  if (api.parts.faults == nullptr) co_return FaultsAreOff();
   const std::string_view verb = PathAfter(":", request);
-  const StatusOr<QueueFault> fault = QueueFault::Parse(verb, request.body);
-  if (!fault.ok()) return respond(ErrorResponse(fault.status()));
+  SLUICE_CO_ASSIGN_OR_RETURN(const QueueFault fault, QueueFault::Parse(verb, request.body));
   if (api.parts.log != nullptr) {
     api.parts.log->Warn("queue_fault_asked_for",
-                        {{"fault", verb}, {"queue", fault->queue.ToString()}});
+                        {{"fault", verb}, {"queue", fault.queue.ToString()}});
   }
-  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(fault->Command()),
-            [&api, fault, respond](const std::vector<engine::Reply>& replies) {
-              respond(fault->Finish(replies[0], *api.parts.faults));
-            });
+  const engine::Reply reply = co_await steps.Run(fault.Command());
+  co_return fault.Finish(reply, *api.parts.faults);
 }
 
 // --- Waiting, reset and shutdown ---

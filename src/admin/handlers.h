@@ -139,19 +139,6 @@ Status Require(const Context& api, const Request& request, std::string_view perm
 [[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                               std::string_view resource);
 
-/// Submits a command, and calls `then` on the worker with its result. If the command fails, sends
-/// the error to `respond` instead.
-template <typename T>
-void SubmitOne(const Context& api, engine::Command command, Respond respond,
-               std::function<void(const T&)> then) {
-  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(std::move(command)),
-            [respond = std::move(respond),
-             then = std::move(then)](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              then(std::get<T>(*replies[0]));
-            });
-}
-
 using Immediate = Response (*)(Context&, const Request&);
 Response GetHealth(Context& api, const Request& request);
 Response GetReadiness(Context& api, const Request& request);
@@ -173,13 +160,13 @@ AsyncResponse GetOverview(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetTasks(Context& api, const Request& request, Steps& steps);
 AsyncResponse GetExplanation(Context& api, const Request& request, Steps& steps);
 AsyncResponse HandleDeadLetters(Context& api, const Request& request, Steps& steps);
+AsyncResponse AddQueueFault(Context& api, const Request& request, Steps& steps);
 
 /// A handler that calls `respond` exactly once, possibly after it has returned, because it waits
 /// for a timer, a thread or another node. The request is valid only until the handler returns.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
-void AddQueueFault(Context& api, const Request& request, const Respond& respond);
 void WriteBackup(Context& api, const Request& request, const Respond& respond);
 void GetCluster(Context& api, const Request& request, const Respond& respond);
 void HandOver(Context& api, const Request& request, const Respond& respond);

@@ -51,33 +51,26 @@ StatusOr<engine::RunJob> ParseRunJob(std::string_view body) {
 
 }  // namespace
 
-void PreviewJob(Context& api, const Request& request, const Respond& respond) {
-  api.parts.worker->Post([&api, body = request.body, respond] {  // it may read a zone from the disk
-    const StatusOr<responses::JobPreview> preview =
-        Preview(body, api.parts.clock->Now(), api.parts.is_strict);
-    respond(preview.ok() ? OkResponse(*preview) : ErrorResponse(preview.status()));
-  });
+AsyncResponse PreviewJob(Context& api, const Request& request, Steps& steps) {
+  co_await steps.MoveToWorker();  // A time zone may have to be read from the disk.
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto preview,
+                             Preview(request.body, api.parts.clock->Now(), api.parts.is_strict));
+  co_return OkResponse(preview);
 }
 
-void RunJobOnce(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<engine::RunJob> run = ParseRunJob(request.body);
-  if (!run.ok()) return respond(ErrorResponse(run.status()));
-  SubmitOne<core::Job>(api, engine::JobCommand(*run), respond,
-                       [respond](const core::Job& job) { respond(OkResponse(JobRow(job))); });
+AsyncResponse RunJobOnce(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::RunJob run, ParseRunJob(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto job, co_await steps.Run<core::Job>(run));
+  co_return OkResponse(JobRow(job));
 }
 
-void ListJobs(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<engine::ListJobs> query = ParseJobQuery(request.body);
-  if (!query.ok()) return respond(ErrorResponse(query.status()));
-  SubmitOne<std::vector<core::Job>>(api, engine::JobCommand(*std::move(query)), respond,
-                                    [respond](const auto& jobs) {
-                                      responses::JobPage page;
-                                      for (const core::Job& job : jobs)
-                                        page.jobs.push_back(JobRow(job));
-                                      if (jobs.size() == kJobsPerPage)
-                                        page.next_page_token = jobs.back().name;
-                                      respond(OkResponse(page));
-                                    });
+AsyncResponse ListJobs(Context& /*api*/, const Request& request, Steps& steps) {
+  SLUICE_CO_ASSIGN_OR_RETURN(const engine::ListJobs query, ParseJobQuery(request.body));
+  SLUICE_CO_ASSIGN_OR_RETURN(const auto jobs, co_await steps.Run<std::vector<core::Job>>(query));
+  responses::JobPage page;
+  for (const core::Job& job : jobs) page.jobs.push_back(JobRow(job));
+  if (jobs.size() == kJobsPerPage) page.next_page_token = jobs.back().name;
+  co_return OkResponse(page);
 }
 
 }  // namespace sluice::admin::handlers

@@ -9,9 +9,9 @@
 
 namespace sluice::admin::handlers {
 
-void ListJobs(Context& api, const Request& request, const Respond& respond);
-void PreviewJob(Context& api, const Request& request, const Respond& respond);
+AsyncResponse ListJobs(Context& api, const Request& request, Steps& steps);
+AsyncResponse PreviewJob(Context& api, const Request& request, Steps& steps);
 /// Runs a job now. Unlike Google's RunJob, this also works while the job is paused.
-void RunJobOnce(Context& api, const Request& request, const Respond& respond);
+AsyncResponse RunJobOnce(Context& api, const Request& request, Steps& steps);
 
 }  // namespace sluice::admin::handlers

@@ -3,6 +3,7 @@
 
 // Submits several commands to the engine at once, and calls a callback when all replies have
 // arrived. Unlike the helpers in config/engine_call.h, it does not block a thread while it waits.
+// Handlers use it through steps.h, except those that also wait for a timer.
 //
 // Threading: any thread may submit commands. `done` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must outlive the replies.

@@ -5,7 +5,6 @@
 
 #include "admin/json_response.h"
 #include "admin/shards/shard_api.h"
-#include "admin/submit_all.h"
 #include "responses/server.h"
 #include "shards/shard_state.h"
 #include "sluice/status.h"
@@ -48,26 +47,22 @@ void AddResourceNames(const engine::Result& result, std::vector<std::string>* na
   }
 }
 
-void handlers::CheckShardList(Context& api, const Request& request, const Respond& respond) {
+AsyncResponse handlers::CheckShardList(Context& api, const Request& request, Steps& steps) {
   requests::CheckShardList fields;
-  const Status parsed = ParseRequest(request.body, &fields);
-  const StatusOr<shards::ShardList> list = parsed.ok() ? shards::DecodeList(request.body) : parsed;
-  if (!list.ok()) return respond(ErrorResponse(list.status()));
+  SLUICE_CO_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_CO_ASSIGN_OR_RETURN(const shards::ShardList next, shards::DecodeList(request.body));
   const shards::ShardState current = api.parts.shards != nullptr
                                          ? *api.parts.shards->state()
-                                         : shards::ShardState{.shard = list->shards.back().name};
-  SubmitAll(*api.parts.engine, *api.parts.worker, ResourceListings(),
-            [current, next = *list, respond](const std::vector<engine::Reply>& replies) {
-              Status status = shards::WithList(current, next).status();
-              std::vector<std::string> names;
-              for (const engine::Reply& reply : replies) {
-                status.Update(reply.status());
-                if (reply.ok()) AddResourceNames(*reply, &names);
-              }
-              status.Update(shards::CheckKept(next, current.shard, names));
-              respond(status.ok() ? OkResponse(WarningsAbout(current.list, next))
-                                  : ErrorResponse(status));
-            });
+                                         : shards::ShardState{.shard = next.shards.back().name};
+  const Replies replies = co_await steps.RunAll(ResourceListings());
+  SLUICE_CO_RETURN_IF_ERROR(shards::WithList(current, next).status());
+  std::vector<std::string> names;
+  for (const engine::Reply& reply : replies) {
+    SLUICE_CO_RETURN_IF_ERROR(reply.status());
+    AddResourceNames(*reply, &names);
+  }
+  SLUICE_CO_RETURN_IF_ERROR(shards::CheckKept(next, current.shard, names));
+  co_return OkResponse(WarningsAbout(current.list, next));
 }
 
 }  // namespace sluice::admin

@@ -21,7 +21,7 @@ void AddResourceNames(const engine::Result& result, std::vector<std::string>* na
 
 namespace handlers {
 
-void CheckShardList(Context& api, const Request& request, const Respond& respond);
+AsyncResponse CheckShardList(Context& api, const Request& request, Steps& steps);
 
 }  // namespace handlers
 }  // namespace sluice::admin
