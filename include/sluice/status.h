@@ -58,6 +58,12 @@ SLUICE_STATUS_FACTORY(DeadlineExceeded, kDeadlineExceeded)
 SLUICE_STATUS_FACTORY(Internal, kInternal)
 #undef SLUICE_STATUS_FACTORY
 
+/// Returns `error` with another message, which usually quotes the old one. The code stays, and so
+/// do the details (Abseil's payloads) by which callers recognise the error.
+[[nodiscard]] Status WithMessage(const Status& error, std::string_view message);
+/// The common case of WithMessage, which gives "PREFIX: MESSAGE". OK stays OK.
+[[nodiscard]] Status WithPrefix(std::string_view prefix, const Status& error);
+
 /// Prints the location, the condition and the message to standard error, then aborts the process.
 /// SLUICE_CHECK calls this function.
 [[noreturn]] void CheckFailed(std::string_view file, int line, std::string_view condition,

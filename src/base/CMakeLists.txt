@@ -20,5 +20,5 @@ sluice_package_headers("${PROJECT_SOURCE_DIR}/include")
 sluice_test(base_test
   SOURCES aws_signature_test.cc codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc
     metrics_text_test.cc names_test.cc printable_test.cc text_encoding_test.cc text_test.cc trace_parent_test.cc
-    error_texts_test.cc nesting_test.cc redact_test.cc value_text_test.cc
+    error_texts_test.cc nesting_test.cc redact_test.cc status_test.cc value_text_test.cc
   DEPS sluice_base sluice_hmac)

@@ -19,12 +19,6 @@ Status WithField(Status status, std::string_view field) {
   return status;
 }
 
-Status WithPrefix(std::string_view prefix, Status status) {
-  const std::string field = TakeField(&status);
-  Status prefixed(status.code(), fmt::format("{}: {}", prefix, Message(status)));
-  return field.empty() ? prefixed : WithField(std::move(prefixed), field);
-}
-
 std::string TakeField(Status* status) {
   const auto field = status->GetPayload(kFieldPayload);
   if (!field.has_value()) return {};

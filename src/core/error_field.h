@@ -20,8 +20,6 @@ template <typename T>
   if (result.ok()) return result;
   return WithField(result.status(), field);
 }
-/// Returns `status` with `prefix` before its message. It keeps its field.
-[[nodiscard]] Status WithPrefix(std::string_view prefix, Status status);
 /// Removes the field path from `status` and returns it. Returns an empty string if there is none.
 std::string TakeField(Status* status);
 

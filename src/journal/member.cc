@@ -237,8 +237,8 @@ Status Member::Read(Offset offset, std::string_view bytes) {
   }
   const StatusOr<Record> record = DecodeRecord(bytes);
   if (!record.ok()) {
-    return {record.status().code(), fmt::format("the record at offset {} of the journal: {}",
-                                                offset, Message(record.status()))};
+    return WithPrefix(fmt::format("the record at offset {} of the journal", offset),
+                      record.status());
   }
   if (tail_scan_) return ScanRecord(offset, *record);
   return is_end ? CheckEnd(record->header) : Follow(offset, *record);

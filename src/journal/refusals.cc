@@ -57,6 +57,7 @@ Status DataOfNoCluster() {
 }
 
 Status NoCluster(const Status& cause) {
+  // Not WithMessage: the mark of a missing record would make the node try again.
   return {cause.code(),
           fmt::format(
               "{}. The journal has no records of this node's cluster, so check --journal. If the "

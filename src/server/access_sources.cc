@@ -37,7 +37,7 @@ StatusOr<std::string> Download(const std::string& url, std::size_t bytes_max,
 }
 
 Status AtSource(const std::string& location, const Status& status) {
-  return {status.code(), fmt::format("{}: {}", location, Message(status))};
+  return WithPrefix(location, status);
 }
 
 }  // namespace

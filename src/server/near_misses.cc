@@ -67,12 +67,8 @@ Status NearMisses::Explain(const Status& error) {
     log.Warn("near_miss", {{"not_found", requested}, {"declared", declared}, {"advice", advice}});
   });
   if (!tells_callers_) return error;
-  Status explained = NotFound("{}{} The server declares {}; {}", message,
-                              message.ends_with('.') ? "" : ".", declared, advice);
-  error.ForEachPayload([&explained](const auto& type_url, const absl::Cord& payload) {
-    explained.SetPayload(type_url, payload);
-  });
-  return explained;
+  return WithMessage(error, fmt::format("{}{} The server declares {}; {}", message,
+                                        message.ends_with('.') ? "" : ".", declared, advice));
 }
 
 }  // namespace sluice::server

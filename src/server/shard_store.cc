@@ -31,12 +31,12 @@ StatusOr<std::optional<shards::ShardState>> ShardStore::Load() const {
   StatusOr<shards::ShardState> state = shards::DecodeState(*text);
   if (state.ok()) return *std::move(state);
   if (node != nullptr) return state.status();
-  return Status(
-      state.status().code(),
+  return WithPrefix(
       fmt::format("{} cannot be read. It holds only the list of shards, and no tasks or "
                   "messages. If you delete this file, the shard will serve again once all "
-                  "shards have confirmed its list. Details: {}",
-                  path, Message(state.status())));
+                  "shards have confirmed its list. Details",
+                  path),
+      state.status());
 }
 
 Status ShardStore::Save(const shards::ShardState& state) const {

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/message_names.h"
-#include "status_prefix.h"
 
 namespace sluice::consumer {
 namespace {
@@ -29,7 +28,7 @@ Status SubscribeToDeadLetters(Broker& broker, const std::string& topic, const Lo
     log(fmt::format("created {}, which keeps the dead letters", wanted.name()));
   }
   if (!absl::IsAlreadyExists(status)) {
-    return status.ok() ? status : WithPrefix(wanted.name(), status);
+    return WithPrefix(wanted.name(), status);
   }
   const StatusOr<pubsub::Subscription> found = broker.GetSubscription(wanted.name());
   if (!found.ok()) return WithPrefix(wanted.name(), found.status());

@@ -7,7 +7,6 @@
 
 #include "base/message_names.h"
 #include "dead_letter_topic.h"
-#include "status_prefix.h"
 
 namespace sluice::consumer {
 namespace {

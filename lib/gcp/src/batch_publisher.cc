@@ -225,9 +225,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
     has_room_.NotifyAll();
     if (!behind.empty()) {
       FailMessages(std::move(behind),
-                   Status(result.status().code(),
-                          fmt::format("an earlier message with this ordering key failed: {}",
-                                      sluice::Message(result.status()))));
+                   WithPrefix("an earlier message with this ordering key failed", result.status()));
     }
     CompleteMessages(std::move(callbacks), std::move(result));
     Requests ready;

@@ -123,7 +123,7 @@ void PullStream::OnEnd(const Status& end) {
   call_ = nullptr;
   if (!is_stopping_ && !end.ok() && !IsTransient(end.code())) {
     schedule_.Stop();
-    owner_->OnEnd(Status(end.code(), fmt::format("{}: {}", settings_->subscription, Message(end))));
+    owner_->OnEnd(WithPrefix(settings_->subscription, end));
     return;
   }
   if (!schedule_.OnEnd(clock_.Now(), random_)) {

@@ -20,8 +20,7 @@ Status CheckRouting(std::string_view which, const AppEngineRouting& routing) {
 }
 
 Status Extracted(const Status& status) {
-  return Status(status.code(),
-                fmt::format("the extracted relative URI is invalid: {}", Message(status)));
+  return WithPrefix("the extracted relative URI is invalid", status);
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ namespace sluice::sink {
 [[nodiscard]] inline Status WithCloseError(const Status& first, std::string_view what,
                                            const Status& closed) {
   if (first.ok() || closed.ok()) return first.ok() ? closed : first;
-  return Status(first.code(), fmt::format("{} (and closing the {} failed: {})", Message(first),
-                                          what, Message(closed)));
+  return WithMessage(first, fmt::format("{} (and closing the {} failed: {})", Message(first), what,
+                                        Message(closed)));
 }
 
 }  // namespace sluice::sink

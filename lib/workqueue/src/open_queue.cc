@@ -77,8 +77,7 @@ StatusOr<std::unique_ptr<ObjectStore>> OpenQueue::OpenBucket(const std::string& 
   auto store = std::make_unique<RetryingStore>(std::move(cloud));
   const Status checked = store->Read([unretried] { return unretried->CheckBucket(); });
   if (checked.ok()) return store;
-  return Status(checked.code(),
-                fmt::format("store {}{}: {}", kBucketScheme, bucket, Message(checked)));
+  return WithPrefix(fmt::format("store {}{}", kBucketScheme, bucket), checked);
 }
 
 StatusOr<std::unique_ptr<ObjectStore>> OpenQueue::OpenStore(const std::string& location,

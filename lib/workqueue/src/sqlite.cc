@@ -73,7 +73,7 @@ Status OpenError(sqlite3* connection, const std::string& path) {
   const int cause = sqlite3_system_errno(connection);
   if (!absl::IsPermissionDenied(error) || cause == 0) return error;
   const std::string text = fmt::format("{}: {}", path, std::generic_category().message(cause));
-  return cause == EACCES ? NotPermitted(text) : Status(error.code(), text);
+  return cause == EACCES ? NotPermitted(text) : WithMessage(error, text);
 }
 
 }  // namespace

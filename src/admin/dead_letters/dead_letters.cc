@@ -235,9 +235,9 @@ AsyncResponse ChangeLetters(Steps& steps, const DeadLetterRequest& request) {
   ChangedLetters changed(request);
   Status status = co_await ChangeAllLetters(steps, request, changed);
   if (!status.ok() && changed.count() > 0) {
-    status = Status(status.code(),
-                    fmt::format("{} dead letters were processed and the rest are unchanged: {}",
-                                changed.count(), Message(status)));
+    status = WithPrefix(
+        fmt::format("{} dead letters were processed and the rest are unchanged", changed.count()),
+        status);
   }
   co_return WithWorkCount(
       request.verb == Verb::kDelete ? WorkChange::kRemoved : WorkChange::kQueued, changed.count(),

@@ -150,8 +150,8 @@ AsyncResponse ChangeBacklog(Steps& steps, BacklogAction action, std::string_view
   Status status = co_await ChangeSelected(steps, action, selection, allows, tally);
   if (!status.ok() && tally.changed > 0) {
     status =
-        Status(status.code(), fmt::format("{} ({} {} before this error)", Message(status),
-                                          Counted(tally.changed, "message"), ParticipleOf(action)));
+        WithMessage(status, fmt::format("{} ({} {} before this error)", Message(status),
+                                        Counted(tally.changed, "message"), ParticipleOf(action)));
   }
   const bool is_queued = action == BacklogAction::kRedrive || action == BacklogAction::kRetry;
   co_return WithWorkCount(

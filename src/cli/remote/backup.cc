@@ -43,8 +43,8 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
   if (!response.ok()) {
     const std::string_view reason = Message(response.status());
     const bool is_of_path = !is_bucket && reason.find(path + ": ") != std::string_view::npos;
-    return Status(response.status().code(),
-                  fmt::format("backup failed: {}{}", reason, is_of_path ? kBackupPathAdvice : ""));
+    return WithMessage(response.status(), fmt::format("backup failed: {}{}", reason,
+                                                      is_of_path ? kBackupPathAdvice : ""));
   }
   PrintLine("backup written to {}", response->dir);
   if (!is_bucket &&

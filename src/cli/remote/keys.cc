@@ -360,8 +360,8 @@ StatusOr<responses::KeyChanged> KeyCommands::Act(const std::string& verb,
     request.page_token = *total.next_page_token;
     const StatusOr<Change> more = PostAdmin<Change>(server_, "keys:" + verb, request);
     if (!more.ok()) {
-      return Status(more.status().code(),
-                    fmt::format("{}; run the command again to continue", Message(more.status())));
+      return WithMessage(more.status(), fmt::format("{}; run the command again to continue",
+                                                    Message(more.status())));
     }
     for (const auto count :
          {&Change::made_due, &Change::redriven, &Change::name_taken, &Change::already_replayed,

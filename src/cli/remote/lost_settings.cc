@@ -147,10 +147,11 @@ Status KeepOtherEntries(const PublicApi& service, const std::string& name, std::
   const StatusOr<Json> before = service.Get(name, "");
   if (absl::IsNotFound(before.status())) return before.status();
   if (!before.ok()) {
-    return {before.status().code(),
-            fmt::format("nothing was changed, because the entries of {} cannot be read, and would "
-                        "be lost: {}",
-                        path, Message(before.status()))};
+    return WithPrefix(
+        fmt::format("nothing was changed, because the entries of {} cannot be read, and would "
+                    "be lost",
+                    path),
+        before.status());
   }
   const Json::json_pointer place = PlaceOfSetting(path);
   const Json old = before->value(place, Json::object());

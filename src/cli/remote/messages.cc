@@ -89,9 +89,10 @@ class Publisher {
       return Flush();
     }
     if (!published.ok()) {
-      return Status(published.status().code(),
-                    fmt::format("{} ({} {} published)", Message(published.status()),
-                                Counted(published_, "message"), published_ == 1 ? "was" : "were"));
+      return WithMessage(
+          published.status(),
+          fmt::format("{} ({} {} published)", Message(published.status()),
+                      Counted(published_, "message"), published_ == 1 ? "was" : "were"));
     }
     for (const Json& id : published->value("messageIds", Json::array())) {
       if (is_json_) PrintJson({{"messageId", id}});
@@ -335,10 +336,11 @@ Status PullCommand::Look(const PublicApi& service, const std::string& subscripti
   if (found.ok() && !found->contains("deadLetterPolicy") && !found->contains("retryPolicy")) {
     return PullAndReturn(service, subscription, output);
   }
-  return {peeked.code(),
-          fmt::format("cannot look at the messages: {}. To receive them instead, pass --ack, or "
-                      "--nack, which counts as a failed delivery",
-                      Message(peeked))};
+  return WithMessage(
+      peeked,
+      fmt::format("cannot look at the messages: {}. To receive them instead, pass --ack, or "
+                  "--nack, which counts as a failed delivery",
+                  Message(peeked)));
 }
 
 Status PullCommand::PullAndAcknowledge(const PublicApi& service,

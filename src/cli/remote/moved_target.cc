@@ -86,10 +86,10 @@ Status CheckNoCredentialMoves(const PublicApi& service, const std::string& name,
   const StatusOr<Json> before = service.Get(name, "");
   if (absl::IsNotFound(before.status())) return before.status();
   if (!before.ok()) {
-    return {before.status().code(),
-            fmt::format("nothing was changed, because the credentials that would go to the new URL "
-                        "cannot be read: {}",
-                        Message(before.status()))};
+    return WithPrefix(
+        "nothing was changed, because the credentials that would go to the new URL "
+        "cannot be read",
+        before.status());
   }
   const Json old = before->value(std::string(fields.target), Json::object());
   const std::string origin = OriginOfTarget(url);

@@ -351,8 +351,7 @@ Status SubscriptionCommands::SeekOne(const std::string& name, const std::string&
   } else if (counts.ok()) {
     done.update(responses::ToJson(*counts));
   } else {
-    return {counts.status().code(),
-            fmt::format("cannot preview the seek: {}", Message(counts.status()))};
+    return WithPrefix("cannot preview the seek", counts.status());
   }
   if (counts.ok()) PrintSeekCounts(name, *counts);
   if (!seek_time_.empty()) WarnIfNothingIsRetained(service, name);

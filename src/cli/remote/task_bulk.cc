@@ -125,8 +125,8 @@ CommandResult BulkCommands::Run() const {
   Report(batches.count, total);
   if (absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status)) return status;
   if (!status.ok())
-    return Status(status.code(),
-                  fmt::format("{}; run the command again to continue", Message(status)));
+    return WithMessage(status,
+                       fmt::format("{}; run the command again to continue", Message(status)));
   if (is_dry_run_) return ExitCode::kOk;
   const bool is_incomplete = total.missing > 0 || batches.dead_letters > 0 ||
                              (action_ == &kBulkRedrive && total.skipped > 0);

@@ -19,8 +19,7 @@ StatusOr<std::unique_ptr<SinkStatusServer>> SinkStatusServer::Start(
   port.drain_deadline = absl::Seconds(1);
   auto server = listener::PortServer::Start(port, {}, self.get());
   if (!server.ok()) {
-    return Status(server.status().code(),
-                  fmt::format("option listen: {}", Message(server.status())));
+    return WithPrefix("option listen", server.status());
   }
   self->server_ = *std::move(server);
   self->observer_ = std::jthread(

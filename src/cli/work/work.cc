@@ -98,9 +98,9 @@ class Enqueuer {
     }
     if (!stopped_at) return absl::OkStatus();
     const Status& error = results[*stopped_at];
-    return {error.code(),
-            fmt::format("{}; {} {} stored; stopped at key {}", Message(error), stored_,
-                        stored_ == 1 ? "key was" : "keys were", keys[*stopped_at].key)};
+    return WithMessage(error,
+                       fmt::format("{}; {} {} stored; stopped at key {}", Message(error), stored_,
+                                   stored_ == 1 ? "key was" : "keys were", keys[*stopped_at].key));
   }
   [[nodiscard]] ExitCode code() const { return code_; }
 
@@ -307,8 +307,7 @@ CommandResult WorkCommands::Revive() const {
     if (status.ok()) return;
     // An invalid key may not be printable, and the store's errors do not name a valid one.
     const bool is_valid = !key.empty() && !absl::IsInvalidArgument(status);
-    code = Fail(is_valid ? Status(status.code(), fmt::format("{}: {}", key, Message(status)))
-                         : status);
+    code = Fail(is_valid ? WithPrefix(key, status) : status);
   };
   ForEachKey(keys, open->store().calls_max(), revive, report);
   PrintLine("{} of {} keys were revived", revived.load(), keys.size());

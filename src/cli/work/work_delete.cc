@@ -50,7 +50,8 @@ class KeyDeleter {
     if (!first_unfinished_) return absl::OkStatus();
     std::string text(Message(store_error_));
     if (later_deleted_ > 0) text += "; already deleted " + Counted(later_deleted_, "later key");
-    return {store_error_.code(), fmt::format("{}; stopped at key {}", text, *first_unfinished_)};
+    return WithMessage(store_error_,
+                       fmt::format("{}; stopped at key {}", text, *first_unfinished_));
   }
   [[nodiscard]] ExitCode code() const { return code_; }
 

@@ -66,8 +66,7 @@ class HttpClient::Exchange final : public Timer {
   void StartTimer();
   void OnConnected(StatusOr<std::unique_ptr<ByteStream>> stream);
   void Fail(const Status& error) {
-    client_->Finish(this, Status(error.code(),
-                                 fmt::format("request to {}: {}", url_.Address(), Message(error))));
+    client_->Finish(this, WithPrefix(fmt::format("request to {}", url_.Address()), error));
   }
 
  private:

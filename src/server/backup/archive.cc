@@ -122,8 +122,7 @@ StatusOr<Manifest> ReadManifest(Bucket& bucket, const std::string& path) {
   if (manifest.ok() && !is_intact(text))
     manifest = DataLoss("its content does not match the checksum in its name");
   if (manifest.ok()) return manifest;
-  return Status(manifest.status().code(), fmt::format("the manifest {} cannot be used: {}", path,
-                                                      Message(manifest.status())));
+  return WithPrefix(fmt::format("the manifest {} cannot be used", path), manifest.status());
 }
 
 StatusOr<BackupArchive> BackupArchive::Open(env::FileSystem& files, std::string source,

@@ -76,7 +76,7 @@ class BucketPruner::Round {
     const Status status = bucket_.Delete(name);
     if (status.ok()) return true;
     refusals_ = absl::IsUnavailable(status) ? kRefusalsPerRound : refusals_ + 1;
-    status_.Update(Status(status.code(), fmt::format("{}: {}", name, Message(status))));
+    status_.Update(WithPrefix(name, status));
     return false;
   }
 

@@ -266,8 +266,8 @@ Status BackupSchedule::WriteLast() {
        {"reason", reason},
        {"effect", WhatIsNotBackedUp()},
        {"advice", "keep the data directory, and start the server on it before any replacement"}});
-  return {status.code(),
-          fmt::format("the last backup failed, so {}: {}", WhatIsNotBackedUp(), reason)};
+  return WithMessage(status,
+                     fmt::format("the last backup failed, so {}: {}", WhatIsNotBackedUp(), reason));
 }
 
 // It removes nothing, since that could only delay the stop.

@@ -92,8 +92,9 @@ Status Takeover::Record(const BucketOptions& options) {
   const Status status = is_recorded_ ? Status() : AddRecord(options);
   is_recorded_ = status.ok();
   if (status.ok()) return {};
-  return {status.code(), fmt::format("cannot record in {} that this server takes over: {}",
-                                     context_.options.backup.to, Message(status))};
+  return WithPrefix(
+      fmt::format("cannot record in {} that this server takes over", context_.options.backup.to),
+      status);
 }
 
 Status Takeover::AddRecord(const BucketOptions& options) {

@@ -312,8 +312,8 @@ Status OutboxTable::DeleteAndCommit(postgres::Connection& connection,
         name_, IsOneOf(array)));
     if (absl::IsUnavailable(row.status())) return row.status();
     if (!row.ok()) {
-      return Status(row.status().code(), fmt::format("the DELETE of a batch with {} failed: {}",
-                                                     PlaceOf(keys.front()), Message(row.status())));
+      return WithPrefix(fmt::format("the DELETE of a batch with {} failed", PlaceOf(keys.front())),
+                        row.status());
     }
     if (row->Bytes(0) != std::to_string(keys.size())) {
       return FailedPrecondition(

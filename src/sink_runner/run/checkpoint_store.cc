@@ -163,8 +163,7 @@ StatusOr<std::optional<Checkpoint>> CheckpointStore::Latest() {
   SLUICE_RETURN_IF_ERROR(bytes.status());
   StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(*bytes);
   if (!checkpoint.ok()) {
-    return Status(checkpoint.status().code(), fmt::format("the checkpoint {} cannot be used: {}",
-                                                          path, Message(checkpoint.status())));
+    return WithPrefix(fmt::format("the checkpoint {} cannot be used", path), checkpoint.status());
   }
   if (FileName(checkpoint->id) != names.back()) {
     return DataLoss("the checkpoint {} cannot be used: its content is that of checkpoint {}", path,

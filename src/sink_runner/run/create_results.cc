@@ -62,7 +62,7 @@ std::string CreateResults::last_refusal() const {
 Status CreateResults::Explain(const Status& status) const {
   const std::string refusal = last_refusal();
   if (status.ok() || refusal.empty()) return status;
-  return Status(status.code(), fmt::format("{}; the last refusal: {}", Message(status), refusal));
+  return WithMessage(status, fmt::format("{}; the last refusal: {}", Message(status), refusal));
 }
 
 sink::TaskCreatorFactory RecordResults(sink::TaskCreatorFactory make,

@@ -148,8 +148,8 @@ Status FailedRecords::Store() {
 FailedRecords::Result FailedRecords::Finish(std::vector<FailedRecord> records) {
   if (records.empty()) return {};
   if (!failure_.ok()) {
-    Status error(failure_.code(), fmt::format("{}: the dead letter was not stored: {}",
-                                              records.front().record.place, Message(failure_)));
+    Status error = WithPrefix(
+        fmt::format("{}: the dead letter was not stored", records.front().record.place), failure_);
     return {std::move(records), std::move(error)};
   }
   for (sink::Counter* const counter : counters_) counter->Add(std::ssize(records));

@@ -51,8 +51,8 @@ Status CheckInputOfRun(const RunnerOptions& options, const env::Warnings::Receiv
   SLUICE_ASSIGN_OR_RETURN(const auto source, MakeSource(options, leave_to_run, nullptr));
   const StatusOr<CheckedInput> checked = CheckRecords(*source, *rehearsal, warn, on_checked);
   if (!checked.ok()) {
-    return {checked.status().code(),
-            fmt::format("{}; no task was created", Message(checked.status()))};
+    return WithMessage(checked.status(),
+                       fmt::format("{}; no task was created", Message(checked.status())));
   }
   if (checked->failed == 0) return {};
   return InvalidArgument(

@@ -85,12 +85,11 @@ void RunLoop::ReportUnfinishedFiles() {
 /// send the same bytes again.
 Status RunLoop::WithdrawRefusedBatch(const Status& refusal) {
   const Status saved = SaveWithoutBatch(position_before_commit_);
-  return Status(
-      refusal.code(),
-      fmt::format("{}; no task was created, {}", Message(refusal),
-                  saved.ok()
-                      ? std::string("and the next run reads the same records again")
-                      : fmt::format("but the batch stays in the checkpoint: {}", Message(saved))));
+  return WithMessage(
+      refusal, fmt::format("{}; no task was created, {}", Message(refusal),
+                           saved.ok() ? std::string("and the next run reads the same records again")
+                                      : fmt::format("but the batch stays in the checkpoint: {}",
+                                                    Message(saved))));
 }
 
 /// If the running commit has succeeded, saves a checkpoint without its batch. A much later start

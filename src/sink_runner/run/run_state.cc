@@ -99,7 +99,7 @@ void RunState::OnNotStored(std::uint64_t number, const Status& error) {
   GiveBack(number);
   // An earlier error may say that the records become dead letters, so this one must not be hidden.
   if (!std::exchange(has_unstored_, true) && !error_.ok())
-    error_ = Status(error_.code(), fmt::format("{}; then {}", Message(error_), Message(error)));
+    error_ = WithMessage(error_, fmt::format("{}; then {}", Message(error_), Message(error)));
   End(Ending::kFailedRun, error);
 }
 

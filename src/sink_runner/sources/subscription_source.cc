@@ -205,8 +205,7 @@ bool SubscriptionSource::ProbeFindsNothing() {
   const StatusOr<bool> has_message = client_->Probe();
   if (has_message.ok() && !*has_message) return true;
   if (const Status& status = has_message.status(); IsPermanent(status)) {
-    error_ = Status(status.code(),
-                    fmt::format("{}: {}", options_.subscriber.subscription, Message(status)));
+    error_ = WithPrefix(options_.subscriber.subscription, status);
   }
   quiet_time_ = std::min(2 * quiet_time_, kQuietTimeMax);
   active_at_ = client_->MonotonicNow();
@@ -280,9 +279,9 @@ void SubscriptionSource::ProcessAckResults() {
     // A message whose acknowledgement failed is redelivered and recognized then.
     if (status.ok()) taken_.Remove(key);
     if (IsPermanent(status) && error_.ok()) {
-      error_ =
-          Status(status.code(), fmt::format("{}: a message could not be acknowledged: {}",
-                                            options_.subscriber.subscription, Message(status)));
+      error_ = WithPrefix(
+          fmt::format("{}: a message could not be acknowledged", options_.subscriber.subscription),
+          status);
     }
   }
   if (has_checked_guarantee_ || !options_.wants_exactly_once || !is_receiving_) return;

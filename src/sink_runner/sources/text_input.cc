@@ -63,7 +63,7 @@ void TextInput::Close() {
 }
 
 Status TextInput::OfSource(const Status& what) const {
-  return Status(what.code(), fmt::format("source {} {}", name_, Message(what)));
+  return WithMessage(what, fmt::format("source {} {}", name_, Message(what)));
 }
 
 StatusOr<bool> TextInput::CanSeek() {

@@ -55,8 +55,7 @@ StatusOr<std::shared_ptr<TokenProvider>> ExternalAccountTokens::Make(
   SLUICE_RETURN_IF_ERROR(fields.status());
   StatusOr<std::unique_ptr<SubjectTokenSource>> subject = MakeSource(account, context);
   if (!subject.ok()) {
-    return Status(subject.status().code(),
-                  fmt::format("credential_source: {}", Message(subject.status())));
+    return WithPrefix("credential_source", subject.status());
   }
   return std::shared_ptr<TokenProvider>(
       new ExternalAccountTokens(*std::move(subject), std::move(exchange)));

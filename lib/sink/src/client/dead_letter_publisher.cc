@@ -154,9 +154,9 @@ Status DeadLetterPublisher::WaitForAll() {
   gauges_->longest_wait_millis = std::max(gauges_->longest_wait_millis.load(), millis);
   gauges_->in_flight = 0;
   if (!round->failure.ok()) {
-    return Status(round->failure.code(),
-                  fmt::format("Publishing a dead letter to {} failed: {}", settings_.topic(),
-                              Failure(round->failure).ToString()));
+    return WithMessage(round->failure,
+                       fmt::format("Publishing a dead letter to {} failed: {}", settings_.topic(),
+                                   Failure(round->failure).ToString()));
   }
   if (round->resolved == round->offered) return {};
   return DeadlineExceeded(

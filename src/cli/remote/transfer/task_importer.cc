@@ -100,7 +100,7 @@ Status TaskImporter::Finish() {
   const env::MutexLock lock(mutex_);
   while (open_jobs_ > 0) job_ended_.Wait(mutex_);
   if (error_.ok()) return {};
-  return Status(error_.code(), fmt::format("line {}: {}", error_line_, Message(error_)));
+  return WithPrefix(fmt::format("line {}", error_line_), error_);
 }
 
 ImportCounts TaskImporter::counts() const {
@@ -148,9 +148,8 @@ void TaskImporter::UnlessWaiting(const JobPtr& job, const std::string& name,
   service_.GetTask(name, [this, job, next = std::move(next)](StatusOr<TaskService::Task> found) {
     if (absl::IsNotFound(found.status())) return next(false);
     if (!found.ok()) {
-      return End(job, Status(found.status().code(),
-                             fmt::format("cannot check whether the task is already waiting: {}",
-                                         Message(found.status()))));
+      return End(job,
+                 WithPrefix("cannot check whether the task is already waiting", found.status()));
     }
     if (!HaveSameRequest(*found, job->request.task())) return next(true);
     End(job, &ImportCounts::already_waiting);

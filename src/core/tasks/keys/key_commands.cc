@@ -58,7 +58,7 @@ Status CheckKeyPatch(MachineState& state, const QueueRuntime& queue, const Flow*
                      const KeyPatch& patch) {
   if (!patch.sign.value_or("").empty()) {
     if (Status status = CheckSignValue(state.limits, queue.queue.name, *patch.sign); !status.ok())
-      return WithField(Status(status.code(), fmt::format("sign: {}", Message(status))), "sign");
+      return WithField(WithPrefix("sign", status), "sign");
   }
   if (queue.options.is_ordered && patch.concurrency > 1)
     return WithField(
