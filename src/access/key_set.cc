@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "access/json_text.h"
 #include "base/json_codec.h"
 
 namespace sluice::access {
@@ -50,7 +49,7 @@ BigNumber NumberFrom(std::string_view bytes) {
 
 std::string BytesIn(const Json& key, const char* member) {
   std::string bytes;
-  return absl::WebSafeBase64Unescape(TextIn(key, member), &bytes) ? bytes : std::string();
+  return absl::WebSafeBase64Unescape(StringMember(key, member), &bytes) ? bytes : std::string();
 }
 
 std::shared_ptr<EVP_PKEY> KeyFrom(const char* type, OSSL_PARAM_BLD* builder) {
@@ -81,7 +80,7 @@ std::shared_ptr<EVP_PKEY> RsaKey(const Json& json) {
 std::shared_ptr<EVP_PKEY> EcKey(const Json& json) {
   const std::string x = BytesIn(json, "x");
   const std::string y = BytesIn(json, "y");
-  if (TextIn(json, "crv") != "P-256" || x.size() != kCoordinateBytes ||
+  if (StringMember(json, "crv") != "P-256" || x.size() != kCoordinateBytes ||
       y.size() != kCoordinateBytes) {
     return nullptr;
   }
@@ -97,11 +96,11 @@ std::shared_ptr<EVP_PKEY> EcKey(const Json& json) {
 
 std::optional<KeySet::Key> ReadKey(const Json& json) {
   if (!json.is_object()) return std::nullopt;
-  const std::string use = TextIn(json, "use");
+  const std::string use = StringMember(json, "use");
   if (!use.empty() && use != "sig") return std::nullopt;
   KeySet::Key key;
-  key.id = TextIn(json, "kid");
-  const std::string type = TextIn(json, "kty");
+  key.id = StringMember(json, "kid");
+  const std::string type = StringMember(json, "kty");
   if (type == "RSA") {
     key.algorithm = "RS256";
     key.key = RsaKey(json);
@@ -109,7 +108,7 @@ std::optional<KeySet::Key> ReadKey(const Json& json) {
     key.algorithm = "ES256";
     key.key = EcKey(json);
   }
-  const std::string algorithm = TextIn(json, "alg");
+  const std::string algorithm = StringMember(json, "alg");
   const bool is_other = !algorithm.empty() && algorithm != key.algorithm;
   if (key.key == nullptr || is_other) return std::nullopt;
   return key;

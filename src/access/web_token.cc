@@ -7,7 +7,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
-#include "access/json_text.h"
 #include "base/json_codec.h"
 
 namespace sluice::access {
@@ -94,7 +93,7 @@ std::string_view WithoutSlash(std::string_view text) {
 Status CheckAudience(const Json& claims, const std::vector<std::string>& accepted) {
   std::vector<std::string> named = TextsIn(claims, "aud");
   if (!claims.contains("aud")) {
-    named = absl::StrSplit(TextIn(claims, "scope"), ' ', absl::SkipEmpty());
+    named = absl::StrSplit(StringMember(claims, "scope"), ' ', absl::SkipEmpty());
   }
   const bool is_accepted = std::ranges::any_of(named, [&accepted](const std::string& name) {
     return std::ranges::any_of(accepted, [&name](const std::string& each) {
@@ -119,9 +118,9 @@ StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer,
     identity.member = MemberOf(issuer);
     return identity;
   }
-  std::string name = TextIn(claims, "email");
+  std::string name = StringMember(claims, "email");
   identity.has_unverified_email = !name.empty() && !IsEmailVerified(claims, issuer, rules);
-  if (name.empty() || identity.has_unverified_email) name = TextIn(claims, "sub");
+  if (name.empty() || identity.has_unverified_email) name = StringMember(claims, "sub");
   if (name.empty() && identity.has_unverified_email) {
     return absl::UnauthenticatedError(
         "the token has no sub, and its email is not verified (see access.trusted_email_issuers)");
@@ -140,14 +139,14 @@ bool IsWebToken(std::string_view token) { return std::ranges::count(token, '.') 
 StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rules, Time now,
                                   std::optional<UnknownKey>* unknown_key) {
   SLUICE_ASSIGN_OR_RETURN(const Parts parts, Split(token));
-  const std::string issuer = TextIn(parts.claims, "iss");
+  const std::string issuer = StringMember(parts.claims, "iss");
   const auto keys = rules.issuers.find(issuer);
   if (keys == rules.issuers.end())
     return absl::UnauthenticatedError("the token is from an unknown issuer");
   if (parts.header.contains("crit"))
     return absl::UnauthenticatedError("the token requires an unknown extension");
-  const std::string id = TextIn(parts.header, "kid");
-  const std::string algorithm = TextIn(parts.header, "alg");
+  const std::string id = StringMember(parts.header, "kid");
+  const std::string algorithm = StringMember(parts.header, "alg");
   const KeySet::Key* const key = keys->second.Find(id, algorithm);
   if (key == nullptr) *unknown_key = UnknownKey{issuer, id, algorithm};
   if (keys->second.is_revoked()) {

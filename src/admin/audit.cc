@@ -9,6 +9,7 @@
 
 #include "admin/bulk/batch.h"
 #include "admin/json_response.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
 #include "telemetry/audit_log.h"
@@ -37,8 +38,7 @@ std::string AuditAction(const net::HttpRequest& request) {
 /// Returns the field of the body, or nothing if it is not a string.
 std::string AuditedField(const net::HttpRequest& request, const char* name) {
   const StatusOr<nlohmann::json> json = ParseBody(request.body);
-  const bool has_field = json.ok() && json->contains(name) && json->at(name).is_string();
-  return has_field ? json->at(name).get<std::string>() : "";
+  return json.ok() ? StringMember(*json, name) : "";
 }
 
 /// Returns the ids that an erasure names.

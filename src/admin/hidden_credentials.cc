@@ -36,18 +36,13 @@ class CredentialFilter final : public net::HttpResponder::Target {
  private:
   using Node = nlohmann::json;
 
-  static std::string TextOf(const Node& node, const char* field) {
-    const auto found = node.find(field);
-    return found != node.end() && found->is_string() ? found->get<std::string>() : "";
-  }
-
   [[nodiscard]] bool May(access::Permission permission, const std::string& resource) const {
     return caller_->grants.Allow(permission, resource);
   }
 
   /// Leaves the field alone if it is `readable`.
   void Hide(Node& node, const char* field, const std::string& readable = "") {
-    const std::string url = TextOf(node, field);
+    const std::string url = StringMember(node, field);
     if (url == readable) return;
     if (std::string shown = HideCredentialsInUrl(url); shown != url) {
       node[field] = std::move(shown);
@@ -58,7 +53,7 @@ class CredentialFilter final : public net::HttpResponder::Target {
   /// `node` describes `resource`, unless it names another.
   void Visit(Node& node, const std::string& outer_resource) {  // NOLINT(misc-no-recursion)
     if (!node.is_structured()) return;
-    const std::string name = TextOf(node, "name");
+    const std::string name = StringMember(node, "name");
     const std::string& resource = name.starts_with("projects/") ? name : outer_resource;
     if (node.is_object()) HideIn(node, resource);
     for (auto child = node.begin(); child != node.end(); ++child) {
@@ -80,7 +75,7 @@ class CredentialFilter final : public net::HttpResponder::Target {
     } else if (May(P("cloudtasks.queues.update"), resource)) {
       return;
     }
-    const std::string own_url = TextOf(node, "url");
+    const std::string own_url = StringMember(node, "url");
     Hide(node, "sent_url", own_url);
     if (const auto attempts = node.find("attempts");
         attempts != node.end() && attempts->is_array()) {

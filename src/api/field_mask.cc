@@ -16,12 +16,6 @@ using google::protobuf::FieldDescriptor;
 
 constexpr std::size_t kShownPathLengthMax = 100;
 
-// Whether `path` is `ancestor` or a field in it.
-bool IsWithin(std::string_view path, std::string_view ancestor) {
-  return path.starts_with(ancestor) &&
-         (path.size() == ancestor.size() || path[ancestor.size()] == '.');
-}
-
 // Timestamps and durations are treated as scalar values.
 bool HasParts(const FieldDescriptor& field) {
   return field.message_type() != nullptr && !field.is_repeated() &&
@@ -51,6 +45,11 @@ std::string Canonical(std::string_view path, const Descriptor& root) {
 }
 
 }  // namespace
+
+bool IsWithin(std::string_view path, std::string_view ancestor) {
+  return path.starts_with(ancestor) &&
+         (path.size() == ancestor.size() || path[ancestor.size()] == '.');
+}
 
 StatusOr<FieldSelection> FieldSelection::Resolve(const google::protobuf::FieldMask& mask,
                                                  const Descriptor& message,

@@ -19,6 +19,9 @@
 
 namespace sluice::api {
 
+/// Whether `path` is the field `ancestor`, or a field inside it.
+[[nodiscard]] bool IsWithin(std::string_view path, std::string_view ancestor);
+
 class FieldSelection {
  public:
   /// Includes all fields.

@@ -29,4 +29,11 @@ template <typename Json>
 template <typename Json>
 [[nodiscard]] std::string SerializeJsonLossy(const Json& value, int indent = -1);
 
+/// Returns a member of `object`, or an empty string if that member is missing or is not a string.
+template <typename Json>
+[[nodiscard]] std::string StringMember(const Json& object, const char* name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->template get<std::string>() : "";
+}
+
 }  // namespace sluice

@@ -88,6 +88,12 @@ std::optional<std::string> DecodePercent(std::string_view text) {
   return decoded;
 }
 
+std::string PercentEncoded(std::string_view text) {
+  std::string encoded;
+  AppendPercentEncoded(text, kUnreservedMarks, &encoded);
+  return encoded;
+}
+
 void AppendPercentEncoded(std::string_view text, std::string_view marks, std::string* out) {
   constexpr std::string_view kDigits = "0123456789ABCDEF";
   out->reserve(out->size() + text.size());

@@ -51,5 +51,7 @@ void AppendUtf8(char32_t code, std::string* out);
 inline constexpr std::string_view kUnreservedMarks = "-_.~";
 /// Appends `text` with all characters except ASCII letters, digits and `marks` as `%XX`.
 void AppendPercentEncoded(std::string_view text, std::string_view marks, std::string* out);
+/// Returns `text` with all but the unreserved characters as `%XX`.
+[[nodiscard]] std::string PercentEncoded(std::string_view text);
 
 }  // namespace sluice

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bucket_url.h"
+#include "base/url.h"
 #include "base/value_text.h"
 #include "net/socket_address.h"
 #include "postgres/url.h"
@@ -138,10 +139,7 @@ StatusOr<ListenAddress> ListenAddress::Parse(std::string_view text) {
   return ListenAddress{Unmapped(std::string(host)), static_cast<std::uint16_t>(*port)};
 }
 
-std::string ListenAddress::ToString() const {
-  const bool is_ipv6 = host.find(':') != std::string::npos;
-  return is_ipv6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
-}
+std::string ListenAddress::ToString() const { return JoinHostPort(host, port); }
 
 ServerOptions StrictDefaults() {
   ServerOptions options;

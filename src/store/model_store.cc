@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "base/split_mix.h"
+
 namespace sluice::store {
 namespace {
 
@@ -13,13 +15,6 @@ class Checker final : public Batch::Visitor {
   void Delete(std::string_view) override {}
   void DeleteRange(std::string_view, std::string_view) override {}
 };
-
-std::uint64_t Mix(std::uint64_t x) {  // the finaliser of splitmix64
-  x += 0x9E3779B97F4A7C15u;
-  x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9u;
-  x = (x ^ (x >> 27)) * 0x94D049BB133111EBu;
-  return x ^ (x >> 31);
-}
 
 }  // namespace
 
@@ -86,8 +81,8 @@ Status ModelStore::Apply(const Batch& batch) {
 
 bool ModelStore::IsColdBySeed(std::string_view key) const {
   if (options_.cold_fraction <= 0) return false;
-  std::uint64_t hash = Mix(options_.seed);
-  for (const char c : key) hash = Mix(hash ^ static_cast<unsigned char>(c));
+  std::uint64_t hash = SplitMix(options_.seed);
+  for (const char c : key) hash = SplitMix(hash ^ static_cast<unsigned char>(c));
   return static_cast<double>(hash >> 11) * 0x1p-53 < options_.cold_fraction;
 }
 
@@ -152,7 +147,7 @@ Status ModelStore::Flush() {
 std::size_t ModelStore::FlushSome(std::uint64_t random) {
   const env::MutexLock lock(mutex_);
   if (failure_) return 0;
-  const std::size_t count = Mix(random) % (unflushed_.size() + 1);
+  const std::size_t count = SplitMix(random) % (unflushed_.size() + 1);
   DropUndo(count);
   return count;
 }

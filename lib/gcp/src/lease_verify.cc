@@ -3,17 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 
+#include "base/invariants.h"
 #include "lease_table.h"
 
 namespace sluice::gcp {
 
 Status LeaseTable::Verify() const {
-  std::string_view broken;
-  const auto require = [&broken](bool holds, std::string_view statement) {
-    if (!holds && broken.empty()) broken = statement;
-  };
+  Invariants all;
   Load held;
   Load delayed;
   std::int64_t on_stream = 0;
@@ -34,8 +31,8 @@ Status LeaseTable::Verify() const {
     const auto key = suspended_.find(lease->key);
     if (progress.state == State::kBehind) {
       ++behind;
-      require(key != suspended_.end() && std::ranges::count(key->second.behind, lease->id) == 1,
-              "a suspended key lists each message behind it");
+      all.Require(key != suspended_.end() && std::ranges::count(key->second.behind, lease->id) == 1,
+                  "a suspended key lists each message behind it");
     } else if (progress.is_parked) {
       ++parked;
     }
@@ -43,32 +40,31 @@ Status LeaseTable::Verify() const {
       ++releasing;
     } else if (progress.is_suspending) {
       ++suspending;
-      require(key != suspended_.end(), "a suspending message has suspended its key");
+      all.Require(key != suspended_.end(), "a suspending message has suspended its key");
     }
     if (progress.state == State::kReleasing)
-      require(std::ranges::count(to_release_, lease->id) > 0, "a key is listed for release");
+      all.Require(std::ranges::count(to_release_, lease->id) > 0, "a key is listed for release");
     if (progress.state == State::kDelayed) {
       const bool is_timed = delays_.contains({progress.return_at, lease->id});
-      require(is_timed || progress.is_in_flight, "a timer or a response ends each delay");
+      all.Require(is_timed || progress.is_in_flight, "a timer or a response ends each delay");
       if (is_timed) ++timed;
     }
   });
   std::size_t listed_behind = 0;
   for (const auto& [name, key] : suspended_) listed_behind += key.behind.size();
 
-  require(held.messages == held_.messages && held.bytes == held_.bytes,
-          "the held messages are counted");
-  require(delayed.messages == delayed_on_stream_.messages &&
-              delayed.bytes == delayed_on_stream_.bytes && on_stream == on_stream_,
-          "the messages of the current stream are counted");
-  require(parked == parked_, "the parked messages are counted");
-  require(behind == behind_ && behind == listed_behind,
-          "the messages behind suspended keys are counted");
-  require(releasing == releasing_, "the returns that release a key are counted");
-  require(suspending == suspended_.size(), "one message suspends each suspended key");
-  require(timed == delays_.size(), "each timer belongs to a delayed message");
-  return broken.empty() ? Status()
-                        : Internal("the lease table violates the invariant that {}", broken);
+  all.Require(held.messages == held_.messages && held.bytes == held_.bytes,
+              "the held messages are counted");
+  all.Require(delayed.messages == delayed_on_stream_.messages &&
+                  delayed.bytes == delayed_on_stream_.bytes && on_stream == on_stream_,
+              "the messages of the current stream are counted");
+  all.Require(parked == parked_, "the parked messages are counted");
+  all.Require(behind == behind_ && behind == listed_behind,
+              "the messages behind suspended keys are counted");
+  all.Require(releasing == releasing_, "the returns that release a key are counted");
+  all.Require(suspending == suspended_.size(), "one message suspends each suspended key");
+  all.Require(timed == delays_.size(), "each timer belongs to a delayed message");
+  return all.Result("the lease table");
 }
 
 }  // namespace sluice::gcp

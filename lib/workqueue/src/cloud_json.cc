@@ -21,18 +21,12 @@ StatusOr<Json> ParseObjectJson(std::string_view text) {
   return json;
 }
 
-std::string_view TextIn(const Json& json, const char* name) {
-  const auto found = json.find(name);
-  if (found == json.end() || !found->is_string()) return {};
-  return found->get_ref<const std::string&>();
-}
-
 StatusOr<Object> ObjectIn(const Json& json) {
-  const auto generation = ParseNumber<std::int64_t>(TextIn(json, "generation"));
-  const auto metageneration = ParseNumber<std::int64_t>(TextIn(json, "metageneration"));
-  Object object{.name = std::string(TextIn(json, "name"))};
+  const auto generation = ParseNumber<std::int64_t>(StringMember(json, "generation"));
+  const auto metageneration = ParseNumber<std::int64_t>(StringMember(json, "metageneration"));
+  Object object{.name = StringMember(json, "name")};
   std::string error;
-  const std::string created(TextIn(json, "timeCreated"));
+  const std::string created(StringMember(json, "timeCreated"));
   if (object.name.empty() || !generation || !metageneration ||
       !absl::ParseTime(absl::RFC3339_full, created, &object.created, &error)) {
     return InvalidResponse();
@@ -58,13 +52,13 @@ StatusOr<Object> ParseObject(std::string_view json) {
 
 StatusOr<Listed> ParseListing(std::string_view json, bool has_names_only) {
   SLUICE_ASSIGN_OR_RETURN(const Json listing, ParseObjectJson(json));
-  Listed page{.objects = {}, .next_page_token = std::string(TextIn(listing, "nextPageToken"))};
+  Listed page{.objects = {}, .next_page_token = StringMember(listing, "nextPageToken")};
   const auto items = listing.find("items");
   if (items == listing.end()) return page;
   for (const Json& item : *items) {
     if (!item.is_object()) return InvalidResponse();
     if (has_names_only) {
-      page.objects.push_back({.name = std::string(TextIn(item, "name"))});
+      page.objects.push_back({.name = StringMember(item, "name")});
       continue;
     }
     SLUICE_ASSIGN_OR_RETURN(Object object, ObjectIn(item));
@@ -78,7 +72,7 @@ StatusOr<std::string> ParseRewriteToken(std::string_view json) {
   const auto done = response.find("done");
   if (done == response.end() || !done->is_boolean()) return InvalidResponse();
   if (done->get<bool>()) return std::string();
-  std::string token(TextIn(response, "rewriteToken"));
+  std::string token(StringMember(response, "rewriteToken"));
   if (token.empty()) return InvalidResponse();
   return token;
 }
@@ -121,10 +115,10 @@ Status ErrorOf(int http_status, std::string_view body) {
   std::string message = fmt::format("HTTP status {}", http_status);
   const Json error = json.is_object() ? json.value("error", Json()) : Json();
   if (error.is_object()) {
-    if (const std::string_view text = TextIn(error, "message"); !text.empty()) message = text;
+    if (const std::string text = StringMember(error, "message"); !text.empty()) message = text;
     const Json errors = error.value("errors", Json());
     if (errors.is_array() && !errors.empty() && errors.front().is_object()) {
-      reason = TextIn(errors.front(), "reason");
+      reason = StringMember(errors.front(), "reason");
     }
   }
   const bool is_rate = reason == "rateLimitExceeded" || reason == "userRateLimitExceeded";

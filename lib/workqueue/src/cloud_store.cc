@@ -18,12 +18,6 @@ constexpr Duration kSkewIgnored = absl::Seconds(3);
 // Of one copy that the service does in parts.
 constexpr int kContinuationsMax = 10;
 
-std::string Encoded(std::string_view text) {
-  std::string encoded;
-  AppendPercentEncoded(text, kUnreservedMarks, &encoded);
-  return encoded;
-}
-
 /// Appends a parameter to a target.
 template <typename Value>
 void AddParameter(std::string_view name, const Value& value, std::string* target) {
@@ -40,12 +34,12 @@ void AddConditions(ObjectVersion version, std::string* target) {
 }  // namespace
 
 CloudStore::CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock)
-    : bucket_path_("/storage/v1/b/" + Encoded(bucket)),
+    : bucket_path_("/storage/v1/b/" + PercentEncoded(bucket)),
       transport_(*transport),
       clock_(ClockOrSystem(clock)) {}
 
 std::string CloudStore::TargetOf(const std::string& name) const {
-  return fmt::format("{}/o/{}", bucket_path_, Encoded(name));
+  return fmt::format("{}/o/{}", bucket_path_, PercentEncoded(name));
 }
 
 StatusOr<std::string> CloudStore::Send(const HttpTransport::Request& request) {
@@ -70,7 +64,7 @@ Time CloudStore::Now() const { return clock_.Now() + DurationFromMicros(ahead_us
 
 Status CloudStore::CheckBucket() {
   std::string target = bucket_path_;
-  AddParameter("fields", Encoded(kBucketFields), &target);
+  AddParameter("fields", PercentEncoded(kBucketFields), &target);
   const StatusOr<std::string> body = Send({.method = "GET", .target = target});
   // Accounts that may only use objects are usual.
   if (absl::IsPermissionDenied(body.status())) return absl::OkStatus();
@@ -83,16 +77,16 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
   const bool is_continued = request.after >= request.prefix && !request.after.empty();
   const std::size_t limit = std::min(request.limit + (is_continued ? 1 : 0), kPageMax);
   std::string target = bucket_path_ + "/o";
-  AddParameter("prefix", Encoded(request.prefix), &target);
+  AddParameter("prefix", PercentEncoded(request.prefix), &target);
   AddParameter("maxResults", limit, &target);
   AddParameter("projection", "noAcl", &target);
   AddParameter("prettyPrint", "false", &target);
-  AddParameter(
-      "fields",
-      Encoded(fmt::format("items({}),nextPageToken",
-                          request.has_names_only ? std::string_view("name") : kObjectFields)),
-      &target);
-  if (is_continued) AddParameter("startOffset", Encoded(request.after), &target);
+  AddParameter("fields",
+               PercentEncoded(fmt::format("items({}),nextPageToken", request.has_names_only
+                                                                         ? std::string_view("name")
+                                                                         : kObjectFields)),
+               &target);
+  if (is_continued) AddParameter("startOffset", PercentEncoded(request.after), &target);
   std::string next = target;
   std::string earlier_token;  // of the last page whose number is a power of two, to detect cycles
   for (std::uint64_t pages = 1;; ++pages) {
@@ -112,13 +106,13 @@ StatusOr<ListPage> CloudStore::List(const ListRequest& request) {
     }
     if (std::has_single_bit(pages)) earlier_token = listed.next_page_token;
     next = target;
-    AddParameter("pageToken", Encoded(listed.next_page_token), &next);
+    AddParameter("pageToken", PercentEncoded(listed.next_page_token), &next);
   }
 }
 
 StatusOr<Object> CloudStore::Get(const std::string& name) {
   std::string target = TargetOf(name);
-  AddParameter("fields", Encoded(kObjectFields), &target);
+  AddParameter("fields", PercentEncoded(kObjectFields), &target);
   SLUICE_ASSIGN_OR_RETURN(const std::string body, Send({.method = "GET", .target = target}));
   return ParseObject(body);
 }
@@ -144,9 +138,9 @@ StatusOr<Object> CloudStore::Create(const std::string& name, const Metadata& met
 }
 
 StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
-  std::string target =
-      fmt::format("{}/rewriteTo{}/o/{}", TargetOf(request.source),
-                  bucket_path_.substr(bucket_path_.find("/b/")), Encoded(request.destination));
+  std::string target = fmt::format("{}/rewriteTo{}/o/{}", TargetOf(request.source),
+                                   bucket_path_.substr(bucket_path_.find("/b/")),
+                                   PercentEncoded(request.destination));
   const auto [generation, metageneration] = request.source_version;
   if (generation != 0) AddParameter("sourceGeneration", generation, &target);
   if (metageneration != 0) AddParameter("ifSourceMetagenerationMatch", metageneration, &target);
@@ -162,7 +156,7 @@ StatusOr<Object> CloudStore::Copy(const CopyRequest& request) {
     SLUICE_ASSIGN_OR_RETURN(const std::string token, ParseRewriteToken(body));
     if (token.empty()) return ParseRewritten(body);
     next = target;
-    AddParameter("rewriteToken", Encoded(token), &next);
+    AddParameter("rewriteToken", PercentEncoded(token), &next);
   }
   return Unavailable("{}: the copy did not complete", request.source);
 }

@@ -31,11 +31,6 @@ std::size_t Characters(std::string_view utf8) {
   }));
 }
 
-bool IsWithin(std::string_view path, std::string_view ancestor) {
-  return path.starts_with(ancestor) &&
-         (path.size() == ancestor.size() || path[ancestor.size()] == '.');
-}
-
 }  // namespace
 
 StatusOr<std::string> ReadProject(std::string_view text, std::string_view field) {

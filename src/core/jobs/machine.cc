@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/invariants.h"
+#include "base/invariants.h"
 #include "core/jobs/timetable.h"
 #include "core/tasks/attempts/outcome.h"
 #include "core/tasks/attempts/retry.h"

@@ -27,7 +27,7 @@
 #include <span>
 
 #include "absl/container/btree_map.h"
-#include "core/invariants.h"
+#include "base/invariants.h"
 #include "core/messages/delivery_types.h"
 #include "core/messages/requests.h"
 #include "sluice/time.h"

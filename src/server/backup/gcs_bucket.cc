@@ -21,16 +21,6 @@ namespace {
 /// As for S3. A stopping server has time to repeat a silent upload before it is killed.
 constexpr Duration kGcsStallMax = absl::Seconds(20);
 
-std::string TextAt(const nlohmann::json& json, const char* name) {
-  return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
-}
-
-std::string Encoded(std::string_view text) {
-  std::string encoded;
-  AppendPercentEncoded(text, kUnreservedMarks, &encoded);
-  return encoded;
-}
-
 class GcsBucket final : public Bucket {
  public:
   GcsBucket(BucketUrl url, BucketOptions options, std::unique_ptr<gcp::RestClient> client)
@@ -41,7 +31,8 @@ class GcsBucket final : public Bucket {
     for (const std::uint32_t crc = Crc32c(bytes); const int shift : {24, 16, 8, 0})
       checksum += static_cast<char>(crc >> shift);
     const auto check = [&](const std::string& body) -> Status {
-      if (TextAt(ParseBoundedJson<nlohmann::json>(body), "crc32c") == absl::Base64Escape(checksum))
+      if (StringMember(ParseBoundedJson<nlohmann::json>(body), "crc32c") ==
+          absl::Base64Escape(checksum))
         return {};
       // Otherwise a later backup would find the object in the listing, and rely on it.
       SLUICE_RETURN_IF_ERROR(Delete(name));
@@ -49,7 +40,7 @@ class GcsBucket final : public Bucket {
     };
     return Send({.method = "POST",
                  .target = fmt::format("/upload{}?uploadType=media&name={}", objects_,
-                                       Encoded(url_.prefix + name)),
+                                       PercentEncoded(url_.prefix + name)),
                  .content_type = "application/octet-stream",
                  .body = std::move(bytes)},
                 check)
@@ -67,30 +58,30 @@ class GcsBucket final : public Bucket {
     const std::string target = fmt::format(
         "{}?delimiter=%2F&prefix={}&fields=kind,nextPageToken,prefixes,items(name,size,"
         "timeCreated)",
-        objects_, Encoded(url_.prefix + folder));
+        objects_, PercentEncoded(url_.prefix + folder));
     Listing listing;
     std::string token;
     nlohmann::json page;
     const auto parse_page = [&page](const std::string& body) {
       page = ParseBoundedJson<nlohmann::json>(body);
-      if (TextAt(page, "kind") == "storage#objects") return Status();
+      if (StringMember(page, "kind") == "storage#objects") return Status();
       return absl::UnknownError("the endpoint did not respond with a listing of Cloud Storage");
     };
     do {
-      const auto body =
-          Send({"GET", target + (token.empty() ? "" : "&pageToken=") + Encoded(token), "", ""},
-               parse_page);
+      const auto body = Send(
+          {"GET", target + (token.empty() ? "" : "&pageToken=") + PercentEncoded(token), "", ""},
+          parse_page);
       if (absl::IsNotFound(body.status()))
         return FailedPrecondition("the bucket {} does not exist", url_.bucket);
       SLUICE_RETURN_IF_ERROR(body.status());
       for (const nlohmann::json& each : page.value("items", nlohmann::json()))
-        listing.Add(TextAt(each, "name"),
-                    ParseNumber<std::uint64_t>(TextAt(each, "size")).value_or(0),
-                    TextAt(each, "timeCreated"));
+        listing.Add(StringMember(each, "name"),
+                    ParseNumber<std::uint64_t>(StringMember(each, "size")).value_or(0),
+                    StringMember(each, "timeCreated"));
       for (const nlohmann::json& each : page.value("prefixes", nlohmann::json())) {
         if (each.is_string()) listing.Add(each.get<std::string>());
       }
-      token = TextAt(page, "nextPageToken");
+      token = StringMember(page, "nextPageToken");
     } while (!token.empty());
     return listing;
   }
@@ -99,7 +90,7 @@ class GcsBucket final : public Bucket {
   void Reconnect() override { client_->CloseIdleConnections(); }
 
   [[nodiscard]] std::string PathOf(const std::string& name) const {
-    return objects_ + "/" + Encoded(url_.prefix + name);
+    return objects_ + "/" + PercentEncoded(url_.prefix + name);
   }
 
   /// `check` inspects the body of a successful response, so that a bad one is retried.
@@ -120,7 +111,7 @@ class GcsBucket final : public Bucket {
       }
       const auto json = ParseBoundedJson<nlohmann::json>(response->body);
       return ErrorOfResponse(response->status, json.contains("error")
-                                                   ? TextAt(json["error"], "message")
+                                                   ? StringMember(json["error"], "message")
                                                    : response->body);
     });
   }

@@ -30,7 +30,6 @@ enum class Fate : std::uint8_t {
   kOpen,       // its task is being created
   kHeld,       // it has failed, and waits until a task shows that the options work
   kFailing,    // it is being dropped, or stored as a dead letter
-  kDone,       // it is a task or a dead letter, or was dropped
   kGivenBack,  // it stays in its source, and the run ends
 };
 

@@ -18,11 +18,6 @@ using nlohmann::json;
 
 constexpr std::size_t kReasonBytesMax = 300;
 
-std::string TextAt(const json& object, const char* field) {
-  const auto found = object.find(field);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 /// The error in the response: `{"error": "code", "error_description": "..."}` of OAuth endpoints or
 /// `{"error": {"status": "CODE", "message": "..."}}` of Google's APIs.
 std::string ReasonOf(const std::string& body, const std::vector<std::string>& secrets) {
@@ -31,8 +26,9 @@ std::string ReasonOf(const std::string& body, const std::vector<std::string>& se
   const auto error = object.find("error");
   if (error == object.end()) return {};
   const bool is_api = error->is_object();
-  std::string reason = is_api ? TextAt(*error, "status") : TextAt(object, "error");
-  const std::string text = is_api ? TextAt(*error, "message") : TextAt(object, "error_description");
+  std::string reason = is_api ? StringMember(*error, "status") : StringMember(object, "error");
+  const std::string text =
+      is_api ? StringMember(*error, "message") : StringMember(object, "error_description");
   if (!text.empty()) reason.append(reason.empty() ? "" : ": ").append(text);
   for (const std::string& secret : secrets) {
     if (!secret.empty()) reason = absl::StrReplaceAll(reason, {{secret, "***"}});
@@ -82,7 +78,7 @@ StatusOr<AccessToken> ReadTokenResponse(const StatusOr<json>& response) {
   if (lifetime == response->end() || !lifetime->is_number_integer()) {
     return Unavailable("the token endpoint's response has no expires_in");
   }
-  return CheckedToken(TextAt(*response, "access_token"),
+  return CheckedToken(StringMember(*response, "access_token"),
                       absl::Seconds(lifetime->get<std::int64_t>()));
 }
 

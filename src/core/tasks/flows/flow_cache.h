@@ -14,7 +14,7 @@
 #include <cstddef>
 #include <list>
 
-#include "core/invariants.h"
+#include "base/invariants.h"
 #include "core/tasks/flows/flow.h"
 
 namespace sluice::core {

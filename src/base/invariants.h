@@ -9,7 +9,7 @@
 
 #include "sluice/status.h"
 
-namespace sluice::core {
+namespace sluice {
 
 class Invariants {
  public:
@@ -30,4 +30,4 @@ class Invariants {
   std::string_view broken_;
 };
 
-}  // namespace sluice::core
+}  // namespace sluice
