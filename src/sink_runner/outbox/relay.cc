@@ -420,7 +420,7 @@ void OutboxRelay::OnFailed(const std::string& key, const TaskTemplate::Task* tas
                       .cause = cause};
   const Fault fault = task == nullptr ? Fault::kMisfit : Classify(cause, mapper_->records());
   const Fate fate = FateOf(fault, PolicyOf(options_), is_guarding_);
-  if (fate == Fate::kFailing) return failed_rows_->Add(std::move(failed));
+  if (fate == Fate::kDiscarding) return failed_rows_->Add(std::move(failed));
   if (fate == Fate::kGivenBack) {
     known_.Set(row, State::kDue);
     // The writer lets the later rows of a key proceed after an invalid task, but this one stays.

@@ -85,7 +85,7 @@ class EagerSink final : public SinkPort {
   }
 
   void PollFailed() {
-    for (FailedRecord& failed : state().TakeFailing()) failed_->Add(std::move(failed));
+    for (FailedRecord& failed : state().TakeDiscarding()) failed_->Add(std::move(failed));
     const FailedRecords::Result result = failed_->Poll();
     for (const FailedRecord& failed : result.records) {
       const std::uint64_t number = std::get<std::uint64_t>(failed.id);

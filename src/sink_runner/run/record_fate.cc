@@ -32,7 +32,7 @@ Fate FateOf(Fault fault, FailurePolicy policy, bool is_guarded) {
   if (fault == Fault::kOfRun || policy == FailurePolicy::kFail) return Fate::kGivenBack;
   // The operator may simply not have added the secret yet, so its record must not disappear.
   if (fault == Fault::kUnknownSecret && policy == FailurePolicy::kDrop) return Fate::kGivenBack;
-  return is_guarded ? Fate::kHeld : Fate::kFailing;
+  return is_guarded ? Fate::kHeld : Fate::kDiscarding;
 }
 
 }  // namespace sluice::sink_runner

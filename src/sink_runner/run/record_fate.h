@@ -27,10 +27,10 @@ enum class Fault : std::uint8_t {
 };
 
 enum class Fate : std::uint8_t {
-  kOpen,       // its task is being created
-  kHeld,       // it has failed, and waits until a task shows that the options work
-  kFailing,    // it is being dropped, or stored as a dead letter
-  kGivenBack,  // it stays in its source, and the run ends
+  kOpen,        // its task is being created
+  kHeld,        // it has failed, and waits until a task shows that the options work
+  kDiscarding,  // it is being dropped, or stored as a dead letter
+  kGivenBack,   // it stays in its source, and the run ends
 };
 
 /// What `on-failure` does with a bad record.
@@ -58,7 +58,7 @@ struct FailedRecord {
 /// The same, but an unknown secret is the run's fault if the options name it and not the record.
 [[nodiscard]] Fault Classify(const sink::Failure& failure, const TaskTemplate& mapper);
 
-/// Returns kHeld, kFailing or kGivenBack. `is_guarded` says whether the startup guard is active.
+/// Returns kHeld, kDiscarding or kGivenBack. `is_guarded` says whether the startup guard is active.
 [[nodiscard]] Fate FateOf(Fault fault, FailurePolicy policy, bool is_guarded);
 
 }  // namespace sluice::sink_runner

@@ -137,7 +137,7 @@ void RunState::EndGuard() {
 
 void RunState::ReleaseHeld() {
   for (FailedRecord& failed : std::exchange(held_, {})) {
-    entries_.at(NumberOf(failed)).fate = Fate::kFailing;
+    entries_.at(NumberOf(failed)).fate = Fate::kDiscarding;
     to_store_.push_back(std::move(failed));
   }
   held_refusals_ = 0;
@@ -173,7 +173,7 @@ void RunState::Abandon() {
   held_refusals_ = 0;
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, entry] : entries_) {
-    if (entry.fate != Fate::kFailing) numbers.push_back(number);
+    if (entry.fate != Fate::kDiscarding) numbers.push_back(number);
   }
   std::ranges::sort(numbers);
   for (const std::uint64_t number : numbers) GiveBack(number);
@@ -188,7 +188,7 @@ void RunState::Verify() const {
   const auto refusals =
       std::ranges::count_if(held_, [](const FailedRecord& each) { return each.task.has_value(); });
   SLUICE_CHECK(open_ == count(Fate::kOpen) && held() == count(Fate::kHeld) &&
-                   busy() == open_ + count(Fate::kFailing) && failed_bytes_ == bytes &&
+                   busy() == open_ + count(Fate::kDiscarding) && failed_bytes_ == bytes &&
                    held_refusals_ == refusals,
                "the counts of a run match its records");
   SLUICE_CHECK(open_ <= rules_.open_max && held_refusals_ <= rules_.refusals_max,

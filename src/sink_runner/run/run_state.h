@@ -78,8 +78,8 @@ class RunState {
   /// The first error becomes that of the run.
   void End(Ending cause, const Status& error = {});
 
-  /// The records that have become kFailing or kGivenBack since the last call.
-  [[nodiscard]] std::vector<FailedRecord> TakeFailing() { return std::exchange(to_store_, {}); }
+  /// The records that have become kDiscarding or kGivenBack since the last call.
+  [[nodiscard]] std::vector<FailedRecord> TakeDiscarding() { return std::exchange(to_store_, {}); }
   [[nodiscard]] std::vector<SourcePosition> TakeGivenBack() {
     return std::exchange(to_return_, {});
   }

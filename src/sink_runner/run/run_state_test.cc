@@ -36,7 +36,7 @@ TEST(RunState, TheGuardFailsTheRunAtItsLimitOfRefusals) {
   Fail(state, last, Fault::kRefused);
   EXPECT_EQ(state.phase(), Phase::kAbandoning);
   EXPECT_THAT(std::string(Message(state.error())), HasSubstr("100 records failed"));
-  EXPECT_THAT(state.TakeFailing(), IsEmpty());
+  EXPECT_THAT(state.TakeDiscarding(), IsEmpty());
   EXPECT_THAT(state.TakeGivenBack(), SizeIs(100));
 }
 
@@ -46,7 +46,7 @@ TEST(RunState, TheGuardFailsTheRunAtItsLimitOfBytes) {
   EXPECT_EQ(state.phase(), Phase::kReading);
   Fail(state, Take(state), Fault::kMisfit, 1 << 20);
   EXPECT_EQ(state.phase(), Phase::kAbandoning);
-  EXPECT_THAT(state.TakeFailing(), IsEmpty());
+  EXPECT_THAT(state.TakeDiscarding(), IsEmpty());
 }
 
 TEST(RunState, AGuardAtItsLimitWaitsForATaskInFlight) {
@@ -57,7 +57,7 @@ TEST(RunState, AGuardAtItsLimitWaitsForATaskInFlight) {
   EXPECT_FALSE(state.has_room());
   state.OnTask(good);
   EXPECT_EQ(state.phase(), Phase::kReading);
-  EXPECT_THAT(state.TakeFailing(), SizeIs(1));
+  EXPECT_THAT(state.TakeDiscarding(), SizeIs(1));
 }
 
 TEST(RunState, AMalformedRecordIsHeldOnlyBehindAnother) {
@@ -83,7 +83,7 @@ TEST(RunState, AtAnyEndingOnlyTheHeldRecordsOfAPipeBecomeDeadLetters) {
         state.Verify();
         const bool is_kept = cost == ReturnCost::kRecord && policy == FailurePolicy::kKeep;
         EXPECT_EQ(state.phase(), Phase::kAbandoning);
-        EXPECT_THAT(state.TakeFailing(), SizeIs(is_kept ? 1 : 0));
+        EXPECT_THAT(state.TakeDiscarding(), SizeIs(is_kept ? 1 : 0));
         EXPECT_THAT(state.TakeGivenBack(), SizeIs(is_kept ? 0 : 1));
       }
     }
