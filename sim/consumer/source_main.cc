@@ -124,14 +124,16 @@ class SinkOperator {
     auto checkpoints = sink_runner::CheckpointStore::Open(*files_, kCheckpointPath);
     if (!checkpoints.ok()) return {checkpoints.status()};
     sink::MetricRegistry metrics;
-    const auto sink = sink_runner::MakeTaskSink(options, environment, &metrics, warn);
+    sink_runner::RunState state(sink_runner::RulesOf(options).value());
+    const auto sink = sink_runner::MakeTaskSink(options, &state, environment, &metrics, warn);
     if (!sink.ok()) return {sink.status()};
     if (sink_runner::ChecksInputFirst(options) && world_.sabotage != Sabotage::kSkipInputCheck) {
       const Status checked = sink_runner::CheckInputOfRun(options, warn, [](const auto&...) {});
       if (!checked.ok()) return {checked};
     }
     sink_runner::RunLoop loop(
-        {.source = source.get(),
+        {.state = &state,
+         .source = source.get(),
          .sink = sink->get(),
          .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
          .job = "job",
@@ -139,7 +141,7 @@ class SinkOperator {
          .now = [this] { return world_.Monotonic(); },
          .on_poll =
              [&] {
-               (*sink)->state().Verify();
+               state.Verify();
                if (is_stopped_) loop.Stop();
              },
          .warn = warn,

@@ -6,19 +6,17 @@
 #include <map>
 #include <utility>
 
-#include "sink_runner/options/sink_settings.h"
 #include "sink_runner/run/create_results.h"
 #include "sink_runner/run/failed_records.h"
 #include "sink_runner/run/record_writer.h"
-#include "sink_runner/sources/make_source.h"
 
 namespace sluice::sink_runner {
 namespace {
 
 class EagerSink final : public SinkPort {
  public:
-  EagerSink(const RunRules& rules, TaskBuilder builder)
-      : SinkPort(rules), builder_(std::move(builder)) {}
+  EagerSink(RunState* run_state, TaskBuilder builder)
+      : SinkPort(run_state), builder_(std::move(builder)) {}
 
   Status Open(const RunnerOptions& options, const SinkEnvironment& environment,
               sink::MetricRegistry* metrics, const env::Warnings::Receiver& warn) {
@@ -102,19 +100,12 @@ class EagerSink final : public SinkPort {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<SinkPort>> OpenEagerSink(const RunnerOptions& options, TaskBuilder builder,
+StatusOr<std::unique_ptr<SinkPort>> OpenEagerSink(const RunnerOptions& options, RunState* state,
+                                                  TaskBuilder builder,
                                                   const SinkEnvironment& environment,
                                                   sink::MetricRegistry* metrics,
                                                   const env::Warnings::Receiver& warn) {
-  SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
-  auto sink = std::make_unique<EagerSink>(
-      RunRules{.policy = PolicyOf(options),
-               .has_guard = options.has_startup_guard,
-               .may_wait = !options.is_retry_limit_given,
-               .starts_over = StartsOver(options),
-               .has_task_ids = !options.mapping.task_id.empty(),
-               .open_max = settings.writer_options.max_in_flight_tasks()},
-      std::move(builder));
+  auto sink = std::make_unique<EagerSink>(state, std::move(builder));
   SLUICE_RETURN_IF_ERROR(sink->Open(options, environment, metrics, warn));
   return std::unique_ptr<SinkPort>(std::move(sink));
 }

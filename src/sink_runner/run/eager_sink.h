@@ -12,7 +12,8 @@
 namespace sluice::sink_runner {
 
 /// See MakeTaskSink.
-StatusOr<std::unique_ptr<SinkPort>> OpenEagerSink(const RunnerOptions& options, TaskBuilder builder,
+StatusOr<std::unique_ptr<SinkPort>> OpenEagerSink(const RunnerOptions& options, RunState* state,
+                                                  TaskBuilder builder,
                                                   const SinkEnvironment& environment,
                                                   sink::MetricRegistry* metrics,
                                                   const env::Warnings::Receiver& warn);

@@ -18,7 +18,7 @@ constexpr std::int64_t kBatchDivisor = 2;
 
 }  // namespace
 
-RunLoop::RunLoop(RunParts parts) : parts_(std::move(parts)), state_(parts_.sink->state()) {
+RunLoop::RunLoop(RunParts parts) : parts_(std::move(parts)), state_(*parts_.state) {
   SLUICE_CHECK(parts_.source != nullptr && parts_.now != nullptr,
                "a loop needs a source and a clock");
 }

@@ -50,6 +50,7 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 
 /// The components of a run. The loop does not own them.
 struct RunParts {
+  RunState* state = nullptr;  // the one that `sink` reports to
   RecordSource* source = nullptr;
   SinkPort* sink = nullptr;
   CheckpointStore* checkpoints = nullptr;  // null: no restarts; only without batches

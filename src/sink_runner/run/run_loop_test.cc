@@ -46,7 +46,8 @@ class RunLoopTest : public testing::Test {
   }
 
   Status RunProcess(int calls, const std::string& job, RecordSource* source, int* names) {
-    StagingSink sink(&service_, names, &calls);
+    RunState state({});
+    StagingSink sink(&state, &service_, names, &calls);
     sink.tasks_max = tasks_max_;
     sink.refuses_late = refuses_late_;
     sink.refuses_batches = refuses_batches_;
@@ -55,7 +56,8 @@ class RunLoopTest : public testing::Test {
     SLUICE_RETURN_IF_ERROR(store.status());
     Status status;
     {
-      RunLoop loop({.source = source,
+      RunLoop loop({.state = &state,
+                    .source = source,
                     .sink = &sink,
                     .checkpoints = &*store,
                     .job = job,

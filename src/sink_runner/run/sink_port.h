@@ -54,10 +54,9 @@ class Batch {
 /// creates in flight.
 class SinkPort {
  public:
-  explicit SinkPort(const RunRules& rules) : state_(rules) {}
+  /// `state` belongs to the run, and must outlive the port.
+  explicit SinkPort(RunState* state) : state_(*state) {}
   virtual ~SinkPort() = default;
-
-  [[nodiscard]] RunState& state() { return state_; }
 
   /// Does not block. `number` is from RunState::Open.
   virtual void Write(std::uint64_t number, Record record) = 0;
@@ -85,8 +84,11 @@ class SinkPort {
 
   virtual Status Close() = 0;
 
+ protected:
+  [[nodiscard]] RunState& state() { return state_; }
+
  private:
-  RunState state_;
+  RunState& state_;
 };
 
 }  // namespace sluice::sink_runner

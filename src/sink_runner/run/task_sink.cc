@@ -10,6 +10,7 @@
 #include "sink_runner/run/create_results.h"
 #include "sink_runner/run/eager_sink.h"
 #include "sink_runner/run/record_task.h"
+#include "sink_runner/sources/make_source.h"
 #include "sluice/sink/staged/committable_collector.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/staged_committer.h"
@@ -38,8 +39,9 @@ class StagedTasks : public Batch {
 
 class StagedSink final : public SinkPort {
  public:
-  StagedSink(const RunnerOptions& options, TaskBuilder builder, sink::MetricRegistry* metrics)
-      : SinkPort({}),
+  StagedSink(const RunnerOptions& options, RunState* run_state, TaskBuilder builder,
+             sink::MetricRegistry* metrics)
+      : SinkPort(run_state),
         has_startup_guard_(options.has_startup_guard),
         builder_(std::move(builder)),
         writer_metrics_(metrics->Group("staging")),
@@ -138,14 +140,26 @@ class StagedSink final : public SinkPort {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
+StatusOr<RunRules> RulesOf(const RunnerOptions& options) {
+  // A record is done once it is staged, so it is never open or held.
+  if (options.sink_options.is_exactly_once()) return RunRules();
+  SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
+  return RunRules{.policy = PolicyOf(options),
+                  .has_guard = options.has_startup_guard,
+                  .may_wait = !options.is_retry_limit_given,
+                  .starts_over = StartsOver(options),
+                  .has_task_ids = !options.mapping.task_id.empty(),
+                  .open_max = settings.writer_options.max_in_flight_tasks()};
+}
+
+StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options, RunState* state,
                                                  const SinkEnvironment& environment,
                                                  sink::MetricRegistry* metrics,
                                                  const env::Warnings::Receiver& warn) {
   SLUICE_ASSIGN_OR_RETURN(TaskBuilder builder, TaskBuilder::Make(options, warn));
   if (!options.sink_options.is_exactly_once())
-    return OpenEagerSink(options, std::move(builder), environment, metrics, warn);
-  auto sink = std::make_unique<StagedSink>(options, std::move(builder), metrics);
+    return OpenEagerSink(options, state, std::move(builder), environment, metrics, warn);
+  auto sink = std::make_unique<StagedSink>(options, state, std::move(builder), metrics);
   SLUICE_RETURN_IF_ERROR(sink->Open(options, environment));
   return std::unique_ptr<SinkPort>(std::move(sink));
 }

@@ -18,10 +18,13 @@
 
 namespace sluice::sink_runner {
 
+/// Returns the rules for the run's state. Errors: INVALID_ARGUMENT for invalid options.
+StatusOr<RunRules> RulesOf(const RunnerOptions& options);
+
 /// Opens the clients and, with exactly-once delivery, checks how long the queue keeps task names.
 /// `warn` receives warnings, on any thread. Errors: INVALID_ARGUMENT for invalid options; those of
 /// the credentials and of the check.
-StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options,
+StatusOr<std::unique_ptr<SinkPort>> MakeTaskSink(const RunnerOptions& options, RunState* state,
                                                  const SinkEnvironment& environment,
                                                  sink::MetricRegistry* metrics,
                                                  const env::Warnings::Receiver& warn);

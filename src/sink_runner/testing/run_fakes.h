@@ -81,8 +81,8 @@ class Lines : public Batch {
 /// is null, only the line.
 class StagingSink : public SinkPort {
  public:
-  StagingSink(Service* service, int* names, int* calls_left)
-      : SinkPort({}), service_(service), names_(names), calls_left_(calls_left) {}
+  StagingSink(RunState* run_state, Service* service, int* names, int* calls_left)
+      : SinkPort(run_state), service_(service), names_(names), calls_left_(calls_left) {}
 
   void Write(std::uint64_t number, Record record) override {
     if (record.text == kBad && !refuses_late) return Refuse(number);
