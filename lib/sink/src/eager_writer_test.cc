@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "testing/writer_harness.h"
 
@@ -11,6 +14,7 @@ namespace sluice::sink::eager_writer_test {
 namespace {
 
 using namespace std::chrono_literals;
+using google::cloud::tasks::v2::Task;
 using testing::FailsWith;
 using testing::QueueNamed;
 using testing::WriterHarness;
@@ -30,6 +34,32 @@ TEST_F(EagerWriterTest, RecordsBecomeRequestsInOrder) {
   EXPECT_EQ(creator->requests[1].parent(), kQueue);
   EXPECT_EQ(creator->requests[1].task().http_request().body(), "b");
   EXPECT_EQ(writer->in_flight(), 0);
+}
+
+TEST_F(EagerWriterTest, AFinishedTaskNeedsNoMapperAndItsResultHasItsTag) {
+  std::vector<RecordTag> tags;
+  const auto on_result = [&](const RecordTag& tag, const Task* /*task*/,
+                             const CreateOutcome& /*outcome*/) { tags.push_back(tag); };
+  writer = std::make_unique<EagerWriter>(
+      nullptr, FailJob(), std::make_unique<testing::ScriptedCreator>(creator), *options.Build(),
+      Host(), ResultHooks{.on_result = on_result});
+  const auto write = [&](Task task, const std::optional<std::string>& key, const RecordTag& tag) {
+    return writer->WriteTask(*QueueDestination::Parse(kQueue), task, key, {.tag = tag});
+  };
+  Task named;
+  named.set_name("mine");
+  Task garbled;
+  garbled.mutable_http_request()->set_url("\xff");
+  EXPECT_FALSE(write(named, std::nullopt, "named").ok());
+  EXPECT_FALSE(write(garbled, std::nullopt, "garbled").ok());
+  EXPECT_FALSE(write({}, "", "empty key").ok());
+  ASSERT_EQ(write({}, "order-1", "row"), Status());
+  ASSERT_EQ(write({}, std::nullopt, std::uint64_t{7}), Status());
+  ASSERT_EQ(Flush(), Status());
+  ASSERT_EQ(sent(), 2U);
+  EXPECT_TRUE(creator->requests[0].task().name().starts_with(kQueue + "/tasks/0bafe221"));
+  EXPECT_EQ(creator->requests[1].task().name(), "");
+  EXPECT_EQ(tags, (std::vector<RecordTag>{"row", std::uint64_t{7}}));
 }
 
 TEST_F(EagerWriterTest, ResolverRoutesEachRecord) {

@@ -184,7 +184,7 @@ TEST_F(KeyTurnsTest, TasksOfAQueueThatIsNotOrderedDoNotWait) {
 TEST_F(KeyTurnsTest, TasksThatWaitForOneThatIsGivenUpAreReportedAndNotSent) {
   std::map<std::string, std::optional<Code>> codes;
   StartWith({.on_result =
-                 [&](const Task* task, const CreateOutcome& outcome) {
+                 [&](const RecordTag& /*tag*/, const Task* task, const CreateOutcome& outcome) {
                    codes[task->http_request().body()] = outcome ? outcome->code() : Code::kOk;
                  },
              .keeps_order = Always});
@@ -398,10 +398,10 @@ TEST_F(KeyBatchTest, TheTasksOfARefusedCallGoAlone) {
 TEST_F(KeyBatchTest, AHostCanHoldEachAttemptBackOrFailIt) {
   std::map<std::string, StatusOr<bool>> answers = {{"a3", false}};
   std::map<std::string, std::optional<Code>> codes;
-  hooks_.may_send = [&](const Task* task) {
-    return answers.try_emplace(task->http_request().body(), true).first->second;
+  hooks_.may_send = [&](const RecordTag& tag) {
+    return answers.try_emplace(std::get<std::string>(tag), true).first->second;
   };
-  hooks_.on_result = [&](const Task* task, const CreateOutcome& outcome) {
+  hooks_.on_result = [&](const RecordTag& /*tag*/, const Task* task, const CreateOutcome& outcome) {
     codes[task->http_request().body()] = outcome ? outcome->code() : Code::kOk;
   };
   WriteRecords(7);

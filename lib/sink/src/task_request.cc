@@ -35,6 +35,11 @@ StatusOr<bool> TaskRequest::Read(RecordMapper& mapper, const AnyRecord& record) 
   return is_kept;
 }
 
+Status TaskRequest::Take(Task& task) {
+  request_.mutable_task()->Swap(&task);
+  return CheckTaskText(request_.task());
+}
+
 void TaskRequest::SetName(std::string_view name) {
   is_named_ = true;
   if (is_encoded_) {

@@ -29,6 +29,8 @@ class TaskRequest {
   /// Takes the task of a record. False: the mapper skips it. Errors: those of the mapper, and
   /// INVALID_ARGUMENT for text that is not UTF-8.
   [[nodiscard]] StatusOr<bool> Read(RecordMapper& mapper, const AnyRecord& record);
+  /// Takes a task that is built already, and empties `task`. Errors: as above.
+  [[nodiscard]] Status Take(google::cloud::tasks::v2::Task& task);
 
   /// The name that the mapper gave the task.
   [[nodiscard]] const std::string& given_name() const { return request_.task().name(); }

@@ -104,7 +104,7 @@ void PrintPreview(std::string_view place, const sink_runner::MappingOptions& map
   }
 
   std::string heading(place);
-  if (!preview.key.empty()) heading += ", task-id " + mask.Redacted(preview.key);
+  if (preview.key) heading += ", task-id " + mask.Redacted(*preview.key);
   if (preview.task.has_schedule_time()) {
     const auto& due = preview.task.schedule_time();
     heading +=

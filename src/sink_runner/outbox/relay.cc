@@ -81,8 +81,7 @@ StatusOr<std::unique_ptr<OutboxRelay>> OutboxRelay::Open(const RunnerOptions& op
   SLUICE_ASSIGN_OR_RETURN(
       relay->writer_,
       RecordWriter::Open(options, environment, metrics, warn,
-                         {.has_task_ids = true,
-                          .is_refusal = std::bind_front(&OutboxRelay::IsRefusal, relay.get()),
+                         {.is_refusal = std::bind_front(&OutboxRelay::IsRefusal, relay.get()),
                           .keeps_retrying = keeps_retrying,
                           .on_result = std::bind_front(&OutboxRelay::OnResult, relay.get()),
                           .may_send = std::bind_front(&OutboxRelay::MaySend, relay.get())}));

@@ -45,7 +45,7 @@ StatusOr<RecordTask> RowMapper::Map(Record& record, std::string identity) const 
     if (records_.has_key()) {
       SLUICE_ASSIGN_OR_RETURN(row.key, records_.ToKey(parsed));
     }
-    if (!deduplicates_) row.key = std::move(identity.append(row.key));
+    if (!deduplicates_) row.key = std::move(identity.append(row.key.value_or("")));
     return row;
   }();
   record = std::move(parsed.record);

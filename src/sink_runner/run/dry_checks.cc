@@ -100,21 +100,22 @@ Status CheckFilesOfRun(const RunnerOptions& options) {
 
 StatusOr<std::unique_ptr<TaskRehearsal>> TaskRehearsal::Make(const RunnerOptions& options,
                                                              const env::Warnings::Receiver& warn) {
-  SLUICE_RETURN_IF_ERROR(sink::QueueDestination::Parse(options.queue).status());
+  SLUICE_ASSIGN_OR_RETURN(sink::QueueDestination queue,
+                          sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(TaskBuilder builder, TaskBuilder::Make(options, warn));
-  std::unique_ptr<TaskRehearsal> self(new TaskRehearsal(std::move(builder)));
+  std::unique_ptr<TaskRehearsal> self(new TaskRehearsal(std::move(queue), std::move(builder)));
   if (!options.sink_options.is_exactly_once()) return self;
   SLUICE_ASSIGN_OR_RETURN(const SinkEnvironment environment, RealSinkEnvironment(options, warn));
-  SLUICE_ASSIGN_OR_RETURN(self->stager_, OpenTaskStager(options, self->builder_, environment,
-                                                        self->writer_metrics_.get()));
+  SLUICE_ASSIGN_OR_RETURN(self->stager_,
+                          OpenTaskStager(options, environment, self->writer_metrics_.get()));
   return self;
 }
 
 StatusOr<RecordTask> TaskRehearsal::Try(Record record) {
   StatusOr<RecordTask> task = builder_.Try(std::move(record));
   if (!task.ok() || stager_ == nullptr) return task;
-  RecordTask copy = *task;
-  SLUICE_RETURN_IF_ERROR(StageTask(&copy, *stager_));
+  TaskTemplate::Task copy = task->task;
+  SLUICE_RETURN_IF_ERROR(stager_->WriteTask(queue_, copy, task->key, {}));
   SLUICE_RETURN_IF_ERROR(stager_->PrepareCommit().status());  // discards it
   return task;
 }

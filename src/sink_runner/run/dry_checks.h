@@ -34,8 +34,10 @@ class TaskRehearsal {
   [[nodiscard]] const TaskTemplate& mapper() const { return builder_.mapper(); }
 
  private:
-  explicit TaskRehearsal(TaskBuilder builder) : builder_(std::move(builder)) {}
+  TaskRehearsal(sink::QueueDestination queue, TaskBuilder builder)
+      : queue_(std::move(queue)), builder_(std::move(builder)) {}
 
+  const sink::QueueDestination queue_;
   TaskBuilder builder_;
   sink::MetricRegistry metrics_;
   const std::shared_ptr<sink::MetricGroup> writer_metrics_ = metrics_.Group("writer");

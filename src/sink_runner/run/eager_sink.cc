@@ -29,8 +29,7 @@ class EagerSink final : public SinkPort {
     };
     SLUICE_ASSIGN_OR_RETURN(
         writer_, RecordWriter::Open(options, environment, metrics, warn,
-                                    {.has_task_ids = builder_.mapper().has_key(),
-                                     .is_refusal = is_refusal,
+                                    {.is_refusal = is_refusal,
                                      .keeps_retrying = keeps_retrying,
                                      .on_result = std::bind_front(&EagerSink::OnResult, this),
                                      .may_send = std::bind_front(&EagerSink::MaySend, this)}));

@@ -9,11 +9,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "sink_runner/mapping/task_template.h"
 #include "sink_runner/options/options.h"
 #include "sluice/sink/failure.h"
+#include "sluice/sink/record_mapper.h"
 
 namespace sluice::sink_runner {
 
@@ -37,7 +37,7 @@ enum class Fate : std::uint8_t {
 enum class FailurePolicy : std::uint8_t { kFail, kDrop, kKeep };
 
 /// The number of a record in its run, or the primary key of a row.
-using RecordId = std::variant<std::uint64_t, std::string>;
+using RecordId = sink::RecordTag;
 
 struct FailedRecord {
   RecordId id;

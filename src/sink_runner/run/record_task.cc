@@ -12,10 +12,6 @@ namespace {
 // A message can have 10 MB, of which its attributes need less than the rest.
 constexpr std::size_t kPublishedTaskBytesMax = 9'500'000;
 
-RecordTask& HandedOver(const sink::AnyRecord& record) {
-  return **static_cast<RecordTask* const*>(record.value);
-}
-
 }  // namespace
 
 StatusOr<TaskBuilder> TaskBuilder::Make(const RunnerOptions& options,
@@ -67,35 +63,16 @@ StatusOr<RecordTask> TaskBuilder::TaskOf(const ParsedRecord& parsed) {
   return built;
 }
 
-StatusOr<bool> TaskHandover::Serialize(const sink::AnyRecord& record,
-                                       google::cloud::tasks::v2::Task& task) {
-  task.Swap(&HandedOver(record).task);
-  if (on_task_) on_task_(&task);
-  return true;
-}
-
-StatusOr<std::optional<std::string>> TaskHandover::TaskKey(const sink::AnyRecord& record) {
-  return std::optional(std::move(HandedOver(record).key));
-}
-
 StatusOr<std::unique_ptr<sink::SinkWriter>> OpenTaskStager(const RunnerOptions& options,
-                                                           const TaskBuilder& builder,
                                                            const SinkEnvironment& environment,
                                                            sink::MetricGroup* metrics) {
-  SLUICE_ASSIGN_OR_RETURN(sink::QueueDestination queue,
-                          sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
   sink::StagedWriterParts parts;
-  parts.mapper = std::make_unique<TaskHandover>(std::move(queue), builder.mapper().has_key());
   parts.handler = sink::FailJob();
   parts.options = *settings.staged_options;
   parts.is_google = environment.client.is_google;
   parts.host = environment.HostFor(metrics);
   return sink::OpenStagedWriter(std::move(parts));
-}
-
-Status StageTask(RecordTask* task, sink::SinkWriter& stager) {
-  return stager.Write({.value = static_cast<const void*>(&task), .context = {}});
 }
 
 }  // namespace sluice::sink_runner

@@ -15,14 +15,10 @@ StatusOr<std::unique_ptr<RecordWriter>> RecordWriter::Open(const RunnerOptions& 
   SLUICE_ASSIGN_OR_RETURN(sink::QueueDestination queue,
                           sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
-  std::unique_ptr<RecordWriter> self(new RecordWriter(queue));
+  std::unique_ptr<RecordWriter> self(new RecordWriter(std::move(queue)));
   self->max_in_flight_ = settings.writer_options.max_in_flight_tasks();
   self->metrics_ = metrics->Group("writer");
   sink::EagerWriterParts writer;
-  writer.mapper = std::make_unique<TaskHandover>(
-      std::move(queue), parts.has_task_ids, [owner = self.get()](const TaskTemplate::Task* task) {
-        owner->ids_[task] = std::move(*owner->sending_);
-      });
   writer.handler = sink::FailJob();
   writer.make_creator =
       RecordResults(environment.client.make_creator,
@@ -33,14 +29,10 @@ StatusOr<std::unique_ptr<RecordWriter>> RecordWriter::Open(const RunnerOptions& 
   writer.hooks.keeps_order = environment.client.keeps_order;
   writer.hooks.is_refusal = std::move(parts.is_refusal);
   writer.hooks.keeps_retrying = std::move(parts.keeps_retrying);
-  writer.hooks.on_result = [ids = &self->ids_, report = std::move(parts.on_result)](
-                               const TaskTemplate::Task* task, const sink::CreateOutcome& outcome) {
-    report(ids->at(task), *task, outcome);
-  };
-  if (parts.may_send) {
-    writer.hooks.may_send = [ids = &self->ids_, ask = std::move(parts.may_send)](
-                                const TaskTemplate::Task* task) { return ask(ids->at(task)); };
-  }
+  writer.hooks.on_result = [report = std::move(parts.on_result)](
+                               const RecordId& id, const TaskTemplate::Task* task,
+                               const sink::CreateOutcome& outcome) { report(id, *task, outcome); };
+  writer.hooks.may_send = std::move(parts.may_send);
   SLUICE_ASSIGN_OR_RETURN(self->writer_, sink::OpenEagerWriter(std::move(writer)));
   return self;
 }
@@ -48,11 +40,9 @@ StatusOr<std::unique_ptr<RecordWriter>> RecordWriter::Open(const RunnerOptions& 
 Status RecordWriter::Poll() {
   Status status;
   for (auto& [id, task] : unsent_) {
-    sending_ = &id;
-    RecordTask* const address = &task;
-    sink::AnyRecord record{.value = static_cast<const void*>(&address), .context = {}};
-    record.context.has_next = address != &unsent_.back().second;
-    status = writer_->Write(record);
+    const bool has_next = &task != &unsent_.back().second;
+    status = writer_->WriteTask(queue_, task.task, task.key,
+                                {.has_next = has_next, .tag = std::move(id)});
     if (!status.ok()) break;
   }
   unsent_.clear();

@@ -6,8 +6,6 @@
 //
 // Threading: one thread, on which the hooks run too. Failure: errors end the run.
 
-#include <absl/container/flat_hash_map.h>
-
 #include <functional>
 #include <memory>
 #include <utility>
@@ -25,7 +23,6 @@ namespace sluice::sink_runner {
 class RecordWriter {
  public:
   struct Parts {
-    bool has_task_ids = false;
     /// Whether the later tasks of a key may proceed after this failure.
     std::function<bool(const sink::Failure&)> is_refusal;
     /// Whether a transient failure is retried although its attempts are used up.
@@ -67,9 +64,6 @@ class RecordWriter {
   const sink::QueueDestination queue_;
   int max_in_flight_ = 0;
   std::vector<std::pair<RecordId, RecordTask>> unsent_;
-  RecordId* sending_ = nullptr;
-  /// By the address of the task in the writer, which reuses the address after the result.
-  absl::flat_hash_map<const TaskTemplate::Task*, RecordId> ids_;
   std::shared_ptr<sink::Mailbox> mailbox_;
   std::shared_ptr<sink::MetricGroup> metrics_;
   std::unique_ptr<sink::SinkWriter> writer_;

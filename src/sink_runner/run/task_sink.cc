@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -53,6 +54,7 @@ class StagedSink final : public SinkPort {
   Status Open(const RunnerOptions& options, const SinkEnvironment& environment) {
     SLUICE_ASSIGN_OR_RETURN(const sink::QueueDestination queue,
                             sink::QueueDestination::Parse(options.queue));
+    queue_ = queue;
     SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
     const sink::StagedOptions& staged = *settings.staged_options;
     fill_.tasks_max = staged.max_staged_tasks();
@@ -70,8 +72,7 @@ class StagedSink final : public SinkPort {
     committer_ = *std::move(committer);
     if (client.keeps_order(queue))
       fill_.tasks_max = std::min(fill_.tasks_max, kOrderedBatchTasksMax);
-    SLUICE_ASSIGN_OR_RETURN(writer_,
-                            OpenTaskStager(options, builder_, environment, writer_metrics_.get()));
+    SLUICE_ASSIGN_OR_RETURN(writer_, OpenTaskStager(options, environment, writer_metrics_.get()));
     return {};
   }
 
@@ -79,7 +80,7 @@ class StagedSink final : public SinkPort {
     std::optional<RecordTask> task = builder_.Build(number, std::move(record), state());
     if (!task) return;
     const auto bytes = static_cast<std::int64_t>(task->task.ByteSizeLong());
-    const Status staged = StageTask(&*task, *writer_);
+    const Status staged = writer_->WriteTask(*queue_, task->task, task->key, {});
     if (!staged.ok()) {
       return state().OnFailure(
           Fault::kMisfit,
@@ -134,6 +135,7 @@ class StagedSink final : public SinkPort {
   std::int64_t overhead_bytes_ = 0;  // the most that a task takes in a batch besides its own size
   bool has_refused_batch_ = false;   // set by Commit, read after it
   BatchFill fill_;
+  std::optional<sink::QueueDestination> queue_;  // set by Open
   std::unique_ptr<sink::SinkCommitter> committer_;
   std::unique_ptr<sink::SinkWriter> writer_;
 };

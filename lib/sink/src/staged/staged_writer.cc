@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -71,6 +72,8 @@ class StagedWriter final : public SinkWriter {
   }
 
   Status Write(const AnyRecord& record) override;
+  Status WriteTask(const QueueDestination& queue, pb::Task& task,
+                   const std::optional<std::string>& key, const WriteContext& context) override;
   Status Flush(bool /*end_of_input*/) override { return CheckOpen(); }
   StatusOr<std::vector<Envelope>> PrepareCommit() override;
   Status Close() override;
@@ -89,7 +92,13 @@ class StagedWriter final : public SinkWriter {
     send_errors_.Add();
     return refusal;
   }
-  Status AppendId(const AnyRecord& record, std::string& name);
+  Status CheckUnnamed() const {
+    if (task_.name().empty()) return {};
+    return FailedPrecondition(
+        "staged writer: the serializer's task is already named; the sink assigns names");
+  }
+  /// Names `task_`, and adds it to the batch. Without a key, its id is random.
+  Status Stage(const QueueDestination& queue, const std::optional<std::string>& key);
   Status CheckCapacity(std::int64_t additional) const;
   void ResetBatch();
   void PublishSizes() {
@@ -112,21 +121,11 @@ class StagedWriter final : public SinkWriter {
   bool closed_ = false;
 };
 
-Status StagedWriter::AppendId(const AnyRecord& record, std::string& name) {
-  if (!mapper_->has_task_ids()) {
-    AppendRandomId(*host_.random, name);
-    return {};
-  }
-  const StatusOr<std::optional<std::string>> key = mapper_->TaskKey(record);
-  if (!key.ok()) return Refuse(FailedPrecondition("staged writer: the task id extractor failed"));
-  if (!key->has_value() || (*key)->empty()) {
-    return FailedPrecondition(
-        "staged writer: the task id extractor returned {} key; every record needs a key for "
-        "deduplication",
-        key->has_value() ? "an empty" : "no");
-  }
-  hasher_.AppendId(**key, name);
-  return {};
+Status MissingKey(std::string_view kind) {
+  return FailedPrecondition(
+      "staged writer: the task id extractor returned {} key; every record needs a key for "
+      "deduplication",
+      kind);
 }
 
 Status StagedWriter::CheckCapacity(std::int64_t additional) const {
@@ -160,13 +159,33 @@ Status StagedWriter::Write(const AnyRecord& record) {
     skipped_.Add();
     return {};
   }
-  if (!task_.name().empty()) {
-    return FailedPrecondition(
-        "staged writer: the serializer's task is already named; the sink assigns names");
-  }
+  SLUICE_RETURN_IF_ERROR(CheckUnnamed());
+  const QueueDestination& resolved = **queue;
+  if (!mapper_->has_task_ids()) return Stage(resolved, std::nullopt);
+  const StatusOr<std::optional<std::string>> key = mapper_->TaskKey(record);
+  if (!key.ok()) return Refuse(FailedPrecondition("staged writer: the task id extractor failed"));
+  return key->has_value() ? Stage(resolved, *key) : MissingKey("no");
+}
+
+Status StagedWriter::WriteTask(const QueueDestination& queue, pb::Task& task,
+                               const std::optional<std::string>& key,
+                               const WriteContext& /*context*/) {
+  SLUICE_RETURN_IF_ERROR(CheckOpen());
+  task_.Clear();
+  task_.Swap(&task);
+  SLUICE_RETURN_IF_ERROR(CheckUnnamed());
+  return Stage(queue, key);
+}
+
+Status StagedWriter::Stage(const QueueDestination& queue, const std::optional<std::string>& key) {
+  if (key && key->empty()) return MissingKey("an empty");
   std::string& name = *task_.mutable_name();
-  name.append((*queue)->path()).append("/tasks/");
-  SLUICE_RETURN_IF_ERROR(AppendId(record, name));
+  name.append(queue.path()).append("/tasks/");
+  if (key) {
+    hasher_.AppendId(*key, name);
+  } else {
+    AppendRandomId(*host_.random, name);
+  }
 
   // Checks the size before the capacity: for a task that can never fit the error must not suggest a
   // shorter checkpoint interval.
@@ -193,7 +212,7 @@ Status StagedWriter::Write(const AnyRecord& record) {
   std::string bytes(size, '\0');
   std::ignore =
       task_.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(bytes.data()));
-  batch_.push_back({.queue = **queue,
+  batch_.push_back({.queue = queue,
                     .origin_millis = origin,
                     .deadline_millis = deadline,
                     .task = std::move(bytes),
@@ -234,9 +253,11 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts) 
     return InvalidArgument(
         "exactly-once delivery requires the failed-task handler FailJob: others may drop records");
   }
-  SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
-  SLUICE_RETURN_IF_ERROR(parts.mapper->Open(
-      {.subtask_index = parts.host.subtask_index, .metrics = parts.host.metrics}));
+  if (parts.mapper != nullptr) {
+    SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
+    SLUICE_RETURN_IF_ERROR(parts.mapper->Open(
+        {.subtask_index = parts.host.subtask_index, .metrics = parts.host.metrics}));
+  }
   std::unique_ptr<SinkWriter> writer = std::make_unique<StagedWriter>(
       std::move(parts.mapper), parts.options, parts.host, parts.is_google);
   return writer;

@@ -75,6 +75,23 @@ class StagedWriterTest : public ::testing::Test {
   std::unique_ptr<SinkWriter> writer_;
 };
 
+TEST_F(StagedWriterTest, AFinishedTaskNeedsNoMapper) {
+  writer_ = OpenStagedWriter({.handler = FailJob(), .host = Services(world_)}).value();
+  const auto write = [this](pb::Task task, const std::optional<std::string>& key) {
+    return writer_->WriteTask(Queue(), task, key, {});
+  };
+  pb::Task named = HttpTask("a");
+  named.set_name("mine");
+  EXPECT_FALSE(write(named, std::nullopt).ok());
+  EXPECT_FALSE(write(HttpTask("a"), "").ok());
+  ASSERT_EQ(write(HttpTask("a"), "order-1"), Status());
+  ASSERT_EQ(write(HttpTask("a"), std::nullopt), Status());
+  const std::vector<Envelope> batch = HandOver();
+  ASSERT_EQ(batch.size(), 2U);
+  EXPECT_THAT(NameOf(batch[0]), HasSubstr("/tasks/0bafe221"));
+  EXPECT_THAT(NameOf(batch[1]), Not(HasSubstr("/tasks/0bafe221")));
+}
+
 TEST_F(StagedWriterTest, GaugesFollowTheBatchAndNothingElse) {
   Open();
   EXPECT_EQ(Metric("oldestStagedTaskAgeMillis"), -1);

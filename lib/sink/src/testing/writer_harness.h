@@ -251,7 +251,7 @@ class WriterHarness {
   }
   Status Write(const std::string& record, bool has_next = false) {
     if (!writer) Start();
-    return writer->Write({.value = &record, .context = {.has_next = has_next}});
+    return writer->Write({.value = &record, .context = {.has_next = has_next, .tag = record}});
   }
   Status Flush() { return writer->Flush(false); }
   void Respond(std::size_t index, CreateOutcome outcome) {

@@ -9,9 +9,11 @@
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "sluice/sink/queue_destination.h"
 #include "sluice/status.h"
@@ -21,6 +23,9 @@ namespace sluice::sink {
 
 struct HandlerContext;
 
+/// Identifies a record to its host, for example by its position or by its primary key.
+using RecordTag = std::variant<std::uint64_t, std::string>;
+
 /// What the host (the program that runs the sink) knows about the record that is being written.
 struct WriteContext {
   /// The time of the event that the record describes, if it has one.
@@ -29,6 +34,8 @@ struct WriteContext {
   /// Set this if you will write another record immediately. The writer may then hold this task back
   /// and send it together with the next.
   bool has_next = false;
+  /// The at-least-once writer passes this to its ResultHooks.
+  RecordTag tag = {};
 };
 
 /// A type-erased record. Only the mapper knows its type.

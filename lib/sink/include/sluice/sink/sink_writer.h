@@ -16,6 +16,8 @@
 // (mailbox.h) on that thread.
 // Failure: after an error, close the writer and restart from the last completed checkpoint.
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "sluice/sink/envelope.h"
@@ -32,6 +34,12 @@ class SinkWriter {
   /// not mean that the task exists yet. The at-least-once writer blocks while `max_in_flight_tasks`
   /// is reached.
   [[nodiscard]] virtual Status Write(const AnyRecord& record) = 0;
+  /// Like Write, for a host that builds its tasks itself, and so needs no mapper. `task` must have
+  /// no name, and is emptied. If there is a `key`, its digest becomes the task's id.
+  [[nodiscard]] virtual Status WriteTask(const QueueDestination& queue,
+                                         google::cloud::tasks::v2::Task& task,
+                                         const std::optional<std::string>& key,
+                                         const WriteContext& context) = 0;
   /// Processes received responses and sends retries that are due, without blocking. Call it while
   /// there are no records to write.
   [[nodiscard]] virtual Status Poll() { return {}; }

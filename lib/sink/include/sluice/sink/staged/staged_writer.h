@@ -25,6 +25,7 @@ namespace sluice::sink {
 
 /// The components of an exactly-once writer. CloudTasksSink::OpenWriter assembles them.
 struct StagedWriterParts {
+  /// May be null if you call only SinkWriter::WriteTask.
   std::unique_ptr<RecordMapper> mapper;
   /// The handler, which must be FailJob. The writer checks this, but never passes it a record.
   std::unique_ptr<FailedTaskHandler> handler;
