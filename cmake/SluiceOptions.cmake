@@ -1,6 +1,5 @@
 # Settings for all our targets: language level, warnings, linker and sanitizers.
-# The packages for arm64 are built by Debian's cross compiler, which is older (cmake/toolchains/arm64.cmake).
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
   message(FATAL_ERROR "Sluice needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. "
     "Set CXX to a newer compiler, and delete ${CMAKE_BINARY_DIR}, which remembers this one.")
 endif()
@@ -77,8 +76,7 @@ target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src" "$
 if(SLUICE_SANITIZE)
   target_compile_options(sluice_flags INTERFACE
     "-fsanitize=${SLUICE_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all
-    -g1  # enough for a stack trace
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # GCC 12 sees one in each instrumented optional
+    -g1)  # enough for a stack trace
   if(SLUICE_SANITIZE_POINTERS)
     target_compile_options(sluice_flags INTERFACE -O1)
   else()

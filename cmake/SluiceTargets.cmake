@@ -39,12 +39,6 @@ endif()
 # are listed, so that no change of ours rebuilds everything. Files must still include what they use,
 # which tests/portability/file_by_file_test checks.
 option(SLUICE_PRECOMPILED_HEADERS "Parse the most common headers once" ON)
-if(SLUICE_PRECOMPILED_HEADERS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 has false positives in std::string. It suppresses them in system headers, but not once
-  # these are precompiled.
-  target_compile_options(sluice_flags INTERFACE
-    -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
-endif()
 
 function(sluice_precompiled_headers name)
   cmake_parse_arguments(ARG "" "" "HEADERS;DEPS" ${ARGN})

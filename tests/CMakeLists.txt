@@ -441,7 +441,7 @@ foreach(run "make_test_on_bookworm;bookworm;make-test" "make_test_on_trixie;trix
 endforeach()
 sluice_binary_test(unit_tests_on_arm64
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portability/arm64_test"
-  LABELS soak-only TIMEOUT 7200)
+  LABELS soak-only TIMEOUT 7200 SKIP 77)
 sluice_pytest(release_packages packaging/release_test.py --soak LABELS soak-only TIMEOUT 10800)
 set_tests_properties(make_test_on_bookworm make_test_on_trixie libraries_and_cluster_on_trixie release_packages PROPERTIES RUN_SERIAL ON)
 

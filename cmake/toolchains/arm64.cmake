@@ -1,18 +1,20 @@
-# Cross build for arm64: Debian's g++, and the libraries that `tools/bootstrap release` unpacks into .deps/arm64.
-# In Debian 12, that g++ has version 12, so the server can use only the parts of C++23 that this version has.
-get_filename_component(sysroot "${CMAKE_CURRENT_LIST_DIR}/../../.deps/arm64" REALPATH)
+# Cross build for arm64: the Clang of .deps/conda, GCC 16's standard library, and Debian's other libraries.
+# conda-forge has no GCC 16 that compiles for arm64 on x86-64.
+get_filename_component(deps "${CMAKE_CURRENT_LIST_DIR}/../../.deps" REALPATH)
+set(sysroot "${deps}/arm64")
 set(triple aarch64-linux-gnu)
 set(SLUICE_LIBRARY_ROOT "${sysroot}" CACHE INTERNAL "Where packaging/bundle finds the libraries")
 
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER ${triple}-gcc)
-set(CMAKE_CXX_COMPILER ${triple}-g++)
+set(CMAKE_C_COMPILER "${deps}/conda/bin/clang" "--config=${CMAKE_CURRENT_LIST_DIR}/arm64.cfg")
+set(CMAKE_CXX_COMPILER "${deps}/conda/bin/clang++" "--config=${CMAKE_CURRENT_LIST_DIR}/arm64.cfg")
+set(CMAKE_C_COMPILER_TARGET ${triple})
+set(CMAKE_CXX_COMPILER_TARGET ${triple})
 set(CMAKE_SYSROOT "${sysroot}")
 set(CMAKE_CROSSCOMPILING_EMULATOR "${CMAKE_CURRENT_LIST_DIR}/run-arm64")
-# The compiler brings a C library of its own, which gets no security updates.
 set(libraries "${sysroot}/usr/lib/${triple}")
-set(CMAKE_EXE_LINKER_FLAGS_INIT "-B${libraries} -L${libraries} -Wl,-rpath-link,${libraries}")
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-Wl,-rpath-link,${libraries}")
 
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 foreach(kind LIBRARY INCLUDE PACKAGE)

@@ -37,6 +37,7 @@ REPEATED_TESTS = (
     "released_work_queue", "cluster", "odd_receivers")
 
 
+@unittest.skipUnless(shutil.which("micromamba"), "the compiler for arm64 needs micromamba")
 class Release(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -50,8 +51,9 @@ class Release(unittest.TestCase):
         cls.prefixes = {}  # by kind and architecture: the folder with bin/sluice
         cls.launchers = {}
         for architecture, machine in MACHINES.items():
-            compiler = "c++" if machine == os.uname().machine else f"{machine}-linux-gnu-g++"
-            run(compiler, "-shared", "-fPIC", "-std=c++23", "-fno-threadsafe-statics", "-Wl,--as-needed",
+            cross = [DEPS / "conda/bin/clang++", f"--config={ROOT}/cmake/toolchains/arm64.cfg"]
+            compiler = ["c++"] if machine == os.uname().machine else cross
+            run(*compiler, "-shared", "-fPIC", "-std=c++23", "-fno-threadsafe-statics", "-Wl,--as-needed",
                 ROOT / "tests/support/clock_shift.cc", "-o", cls.folder / f"clock-{architecture}.so")
             for kind in ("wheel", "debian", "npm", "image"):
                 root = cls.folder / f"{kind}-{architecture}"
