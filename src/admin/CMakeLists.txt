@@ -46,7 +46,7 @@ target_compile_options(sluice_admin PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobj
 
 sluice_test(admin_test
   SOURCES
-    http_api_test.cc issuer_api_test.cc routes_test.cc
+    http_api_test.cc issuer_api_test.cc routes_test.cc steps_test.cc
     dead_letters/failed_tasks_test.cc
     explain/failure_test.cc explain/messages_test.cc explain/queue_status_test.cc explain/response_test.cc
     faults/injector_test.cc faults/queue_faults_test.cc
