@@ -75,6 +75,13 @@ class TidyTest(unittest.TestCase):
         self.assert_clean({"src/sink_runner/a.cc": '#include "sluice/sink/a.h"\n', "src/cli/a.cc": '#include "sink_runner/a.h"\n'},
                           rule)
 
+    def test_a_folder_of_the_runner_includes_only_earlier_ones(self):
+        rule = "runner-folders"
+        self.assert_found({"src/sink_runner/sources/a.cc": '#include "sink_runner/run/a.h"\n'}, rule, "may not include")
+        self.assert_found({"src/sink_runner/a.cc": ""}, rule, "belongs in one of the folders")
+        self.assert_clean({"src/sink_runner/run/a.cc": '#include "sink_runner/sources/a.h"\n',
+                           "src/sink_runner/options/a_test.cc": '#include "sink_runner/run/a.h"\n'}, rule)
+
     def test_public_headers_of_a_library_include_none_of_its_sources(self):
         header = "lib/sink/include/sluice/sink/a.h"
         for include, source in (("blank.h", "lib/sink/src/blank.h"), ("staged/b.h", "lib/sink/src/staged/b.h")):

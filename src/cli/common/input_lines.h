@@ -5,8 +5,8 @@
 // line ends at LF, CRLF or CR. The byte-order mark and lines of only white space are skipped; other
 // lines are passed on exactly, with their spaces.
 //
-// Threading: blocks the calling thread. Failure: as runner/text_input.h; INVALID_ARGUMENT for a
-// line above the limit.
+// Threading: blocks the calling thread. Failure: as sink_runner/sources/text_input.h;
+// INVALID_ARGUMENT for a line above the limit.
 
 #include <cstddef>
 #include <functional>

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "sink_runner/run/checkpoint_store.h"
-
 namespace sluice::sink_runner {
 namespace {
 

@@ -4,12 +4,17 @@
 // Converts the options of a run to the settings of the library. Pure functions; any thread.
 // Failure: errors name the keys of the invalid options.
 
+#include <cstdint>
+
 #include "sink_runner/options/options.h"
 #include "sluice/sink/sink_settings.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::sink_runner {
+
+/// The size limit for reading a checkpoint.
+inline constexpr std::int64_t kCheckpointBytesMax = std::int64_t{4} << 30;
 
 /// Without the handler for failed tasks, which needs the current record.
 StatusOr<sink::SinkSettings> ToSinkSettings(const RunnerOptions& options);

@@ -11,6 +11,7 @@
 
 #include "base/codec.h"
 #include "env/sync_name.h"
+#include "sink_runner/options/sink_settings.h"
 
 namespace sluice::sink_runner {
 namespace {

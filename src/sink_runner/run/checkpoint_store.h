@@ -25,9 +25,6 @@
 
 namespace sluice::sink_runner {
 
-/// The size limit for reading a checkpoint.
-inline constexpr std::int64_t kCheckpointBytesMax = std::int64_t{4} << 30;
-
 /// The state of a run at a barrier.
 struct Checkpoint {
   std::uint64_t id = 0;
