@@ -5,7 +5,7 @@ module sluice.invalid/build-inputs
 go 1.27.0
 
 require (
-	cloud.google.com/go/cloudtasks v1.21.1
-	cloud.google.com/go/pubsub/v2 v2.9.0
-	google.golang.org/grpc v1.84.0
+	cloud.google.com/go/cloudtasks v1.22.1
+	cloud.google.com/go/pubsub/v2 v2.10.0
+	google.golang.org/grpc v1.86.0
 )
