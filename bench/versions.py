@@ -4,8 +4,6 @@
 Both servers run at the same time with their own data, and get the same load alternately.
 """
 
-from __future__ import annotations
-
 import functools
 import statistics
 from collections.abc import Callable

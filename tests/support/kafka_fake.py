@@ -4,8 +4,6 @@
 They share one partition of one topic, and speak one version of each request that a node sends.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import io

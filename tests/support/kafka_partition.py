@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Real brokers that reach each other through relays, so that one can be cut from its peers while clients reach all."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import socket
