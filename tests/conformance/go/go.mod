@@ -6,13 +6,13 @@ module sluice.invalid/conformance
 go 1.27.0
 
 require (
-	cloud.google.com/go/cloudtasks v1.22.0
+	cloud.google.com/go/cloudtasks v1.22.1
 	cloud.google.com/go/pubsub v1.52.0
 	cloud.google.com/go/pubsub/v2 v2.10.0
-	cloud.google.com/go/scheduler v1.19.0
+	cloud.google.com/go/scheduler v1.19.1
 	github.com/googleapis/gax-go/v2 v2.27.1
 	github.com/standard-webhooks/standard-webhooks/libraries v1.4.2
-	google.golang.org/api v0.319.0
+	google.golang.org/api v0.322.0
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
 )
@@ -20,15 +20,13 @@ require (
 require (
 	cel.dev/expr v0.27.0 // indirect
 	cloud.google.com/go v0.123.0 // indirect
-	cloud.google.com/go/auth v0.24.8 // indirect
-	cloud.google.com/go/auth/oauth2adapt v0.3.1 // indirect
+	cloud.google.com/go/auth v0.24.10 // indirect
+	cloud.google.com/go/auth/oauth2adapt v0.3.2 // indirect
 	cloud.google.com/go/compute/metadata v0.10.0 // indirect
-	cloud.google.com/go/iam v1.16.0 // indirect
+	cloud.google.com/go/iam v1.16.1 // indirect
 	cloud.google.com/go/longrunning v1.6.0 // indirect
-	cloud.google.com/go/monitoring v1.33.0 // indirect
-	cloud.google.com/go/storage v1.72.0 // indirect
-	github.com/GoogleCloudPlatform/opentelemetry-operations-go/exporter/metric v0.63.0 // indirect
-	github.com/GoogleCloudPlatform/opentelemetry-operations-go/internal/resourcemapping v0.63.0 // indirect
+	cloud.google.com/go/monitoring v1.34.0 // indirect
+	cloud.google.com/go/storage v1.73.0 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/cncf/xds/go v0.0.0-20260202195803-dba9d589def2 // indirect
 	github.com/envoyproxy/go-control-plane/envoy v1.40.1-0.20261014170222-9c4befd3c419 // indirect
@@ -42,14 +40,14 @@ require (
 	github.com/google/renameio/v2 v2.0.2 // indirect
 	github.com/google/s2a-go v0.1.11 // indirect
 	github.com/google/uuid v1.6.0 // indirect
-	github.com/googleapis/enterprise-certificate-proxy v0.3.26 // indirect
+	github.com/googleapis/enterprise-certificate-proxy v0.3.27 // indirect
 	github.com/gorilla/handlers v1.5.2 // indirect
 	github.com/gorilla/mux v1.8.1 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/mattn/go-colorable v0.1.17 // indirect
 	github.com/mattn/go-isatty v0.0.24 // indirect
-	github.com/pkg/xattr v0.4.12 // indirect
-	github.com/planetscale/vtprotobuf v0.6.1-0.20260702190614-8ae5a48058df // indirect
+	github.com/pkg/xattr v0.4.13 // indirect
+	github.com/planetscale/vtprotobuf v0.6.2 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.1.0 // indirect
 	github.com/spiffe/go-spiffe/v2 v2.11.0 // indirect
