@@ -75,6 +75,7 @@ struct JobPreview {
 
 /// `jobs:list`
 struct JobPage {
+  /// Up to 100 jobs. Each has only one next run, and no attempts, skips or warnings.
   std::vector<Job> jobs;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;

@@ -22,6 +22,7 @@ struct Receiver {
   std::optional<std::int64_t> outstanding_bytes;
   std::optional<std::int64_t> outstanding_messages_max;
   std::optional<std::int64_t> outstanding_bytes_max;
+  /// True if the subscriber is too full to read the messages that were sent to it.
   std::optional<bool> does_not_read;
   SLUICE_RESPONSE_FIELDS(kind, peer, client_id, outstanding_messages, outstanding_bytes,
                          outstanding_messages_max, outstanding_bytes_max, does_not_read);
@@ -54,11 +55,12 @@ struct Message {
   std::optional<std::vector<FailedPush>> push_failures;
   /// The id that the message has got as a dead letter or from a redrive, if the server remembers.
   std::optional<std::string> new_id;
-  /// If the message is a redriven dead letter, the only subscription that has got it. It is
-  /// missing if the server does not remember.
+  /// If the message is a redriven dead letter, the only subscription that has got it. It is missing
+  /// if the server does not remember.
   std::optional<std::string> redriven_to;
   /// For a dead letter in a backlog, what its copies in other subscriptions mean for this one.
-  /// - HELD_ELSEWHERE: it is a duplicate, because it counts in another subscription.
+  /// - HELD_ELSEWHERE: it is a duplicate, because it counts in another subscription. That is
+  ///   preferably one without a filter, then one that no subscriber reads, and then the oldest.
   /// - REDRIVEN: it is a duplicate, because it has been redriven.
   /// - MAYBE_REDRIVEN: another copy is gone, and the server does not remember why.
   std::optional<std::string> copy;
@@ -145,8 +147,10 @@ struct Subscription {
   std::optional<std::string> oldest_unacked_time;
   std::optional<PushState> push;
   std::optional<DeadLetterPolicy> dead_letters;
+  /// The last ten failed pushes.
   std::optional<std::vector<FailedPush>> push_failures;
   std::optional<Message> message;
+  /// The message that the warning MESSAGE_FAILING is about.
   std::optional<FailingMessage> failing_message;
   /// The failed message that the warning KEY_BLOCKED is about.
   std::optional<FailingMessage> blocking_message;
@@ -155,7 +159,9 @@ struct Subscription {
   /// - SEVERAL_AT_A_TIME: a subscriber gets a key's messages in order, but without waiting.
   std::optional<std::string> ordering;
   /// Up to ten subscriptions that are known to have dead letters in this backlog. The overview sets
-  /// it, perhaps to an empty list, for each subscription that may hold dead letters.
+  /// it, perhaps to an empty list, for each subscription that may hold dead letters. After a
+  /// restart, the server knows only the oldest message until someone lists the others, and each
+  /// call reads that message for up to 20 subscriptions.
   std::optional<std::vector<std::string>> dead_letters_of;
   /// How many messages of the backlog are dead letters that count in another subscription or have
   /// been redriven, if any.
@@ -182,8 +188,11 @@ struct MessagePage {
 struct TailPage {
   std::vector<Message> messages;
   std::string next_after;
+  /// The id of the topic's newest message.
   std::string last_id;
+  /// The number of messages that the caller has missed by calling too rarely.
   std::optional<std::uint64_t> skipped;
+  /// The number of messages after this page.
   std::optional<std::uint64_t> remaining;
   SLUICE_RESPONSE_FIELDS(messages, next_after, last_id, skipped, remaining);
 };
@@ -204,6 +213,7 @@ struct MessageGroup {
 /// `messages:groups`
 struct MessageGroups {
   std::uint64_t count = 0;
+  /// False if the call has stopped after 100,000 messages or 256 MiB.
   bool is_complete = false;
   std::vector<MessageGroup> groups;
   /// Pass this to a redrive or a delete, so that it affects only messages that were counted. It is
@@ -223,6 +233,7 @@ struct MessagesRedriven {
   std::uint64_t redriven = 0;
   std::vector<std::string> not_found;
   std::uint64_t refused_count = 0;
+  /// The first 1,000 messages that stay where they are, each with the reason.
   std::vector<RefusedMessage> refused;
   /// How many of the selected messages may have been redriven from another subscription before a
   /// restart, if any.

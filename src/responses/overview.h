@@ -29,9 +29,11 @@ struct Loss {
 
 /// A queue, a topic or the history, with its share of the data directory.
 struct SpaceHolder {
+  /// One of queue, topic and history.
   std::string kind;
   std::optional<std::string> resource;
   std::uint64_t bytes = 0;
+  /// For a topic, the subscription or snapshot that keeps its messages on disk.
   std::optional<std::string> held_by;
   SLUICE_RESPONSE_FIELDS(kind, resource, bytes, held_by);
 };
@@ -85,9 +87,12 @@ struct StoppedClock {
 /// `wait`
 struct IdleReport {
   bool idle = false;
+  /// Up to 100 queues that are still busy.
   std::vector<Queue> queues;
+  /// Up to 100 subscriptions that are still busy.
   std::vector<Subscription> subscriptions;
   std::optional<std::uint64_t> dead_letters;
+  /// The jobs that are due or running.
   std::optional<std::vector<std::string>> jobs;
   /// It is present if work remains and the server runs on virtual time.
   std::optional<StoppedClock> stopped_clock;
@@ -99,6 +104,8 @@ struct ResourceSeries {
   std::vector<std::uint64_t> succeeded;
   std::vector<std::uint64_t> failed;
   std::vector<std::uint64_t> created;
+  /// For a queue, the mean duration of its attempts. For a subscription, the age of its oldest
+  /// message.
   std::vector<std::optional<double>> latency_seconds;
   SLUICE_RESPONSE_FIELDS(backlog, succeeded, failed, created, latency_seconds);
 };
@@ -107,7 +114,10 @@ struct ResourceSeries {
 struct ResourceHistory {
   std::string end_time;
   std::int64_t step_seconds = 0;
+  /// The series of all resources use at most 64 MiB, so they reach back less far if more than about
+  /// 1,500 resources are busy.
   ResourceSeries series;
+  /// If the backlog is shrinking, an estimate of when it will be empty.
   std::optional<std::int64_t> drain_seconds;
   SLUICE_RESPONSE_FIELDS(end_time, step_seconds, series, drain_seconds);
 };

@@ -84,7 +84,9 @@ using LetterTasks = Unchecked<std::vector<std::string>>;
 using LetterText = std::optional<std::string>;
 /// The cause of a group from dead-letters:groups.
 using LetterCause = std::optional<std::string>;
-/// Text in the message's data, ordering key or attributes, or the id of the message.
+/// Text in the message's data, ordering key or attributes, ignoring case, or the id of the message.
+/// Attributes are searched as KEY=VALUE. The original id and the last failure of a dead letter
+/// match only in full, and so do the names of its added attributes, unless the text has a =.
 using MessageText = std::optional<std::string>;
 /// Lets filter also match text that differs in white space, in the escapes of JSON, or in the case
 /// of letters outside ASCII. Dead letters of tasks then also match by their key or own webhook-id.
@@ -118,9 +120,10 @@ struct ListTasks {
   /// Text in the task's id or URL.
   std::optional<std::string> filter;
   KeyFilter key;
-  /// Selects only the tasks in this state.
+  /// Selects only the tasks in this state. It is SCHEDULED, DUE, IN_FLIGHT or RETRYING. COMPLETED
+  /// returns the last 100 tasks that succeeded since the server started, newest first.
   std::optional<std::string> state;
-  /// The maximum number of tasks in the page.
+  /// The maximum number of tasks in the page. It can be up to 200, and the default is 50.
   Unchecked<std::int64_t> page_size;
   PageToken page_token;
   SLUICE_RESPONSE_FIELDS(queue, filter, key, state, page_size, page_token);
@@ -365,6 +368,7 @@ struct UnlockDeadLetter {
 struct PeekMessages {
   SubscriptionField subscription;
   AfterMessage after;
+  /// The number of messages in the page, up to 1,000. The default is 10.
   PageSize page_size;
   MessageText filter;
   Loose loose;
@@ -491,18 +495,21 @@ struct GetOverview {
   /// What to list: queues, which is the default, or subscriptions.
   std::optional<std::string> kind;
   /// The order of the rows: name, backlog, oldest or status. Queues also have rate and
-  /// dead_letters.
+  /// dead_letters. The largest, oldest or least healthy come first. Within a status, resources with
+  /// a troubled or blocked key come first, then those with dead letters, and then those whose
+  /// filter has not matched yet.
   std::optional<std::string> order_by;
   /// Selects only the resources of the project with this id.
   std::optional<std::string> project;
   /// Text in the id of the queue or subscription.
   std::optional<std::string> filter;
-  /// Lists only resources that hold dead letters.
+  /// Lists only resources that hold dead letters. Duplicates don't count.
   std::optional<bool> has_dead_letters;
-  /// The maximum number of rows in the page.
+  /// The maximum number of rows in the page. It can be up to 500, and the default is 50. Rows can
+  /// move between pages as their statistics change.
   Unchecked<std::int64_t> page_size;
   PageToken page_token;
-  /// Allows the response to leave out shards that are down.
+  /// Allows the response to leave out shards that are down. Without it, the call fails with 503.
   std::optional<bool> allow_partial;
   SLUICE_RESPONSE_FIELDS(kind, order_by, project, filter, has_dead_letters, page_size, page_token,
                          allow_partial);
@@ -512,7 +519,7 @@ struct GetOverview {
 struct GetResourceHistory {
   /// The full name of a queue or a subscription.
   std::string name;
-  /// How far back the series reach, such as 1h.
+  /// How far back the series reach, such as 1h. The default is 5m, and the maximum is 6h.
   std::optional<std::string> span;
   SLUICE_RESPONSE_FIELDS(name, span);
 };
@@ -560,11 +567,12 @@ struct AddFault {
   Required<std::optional<std::string>> when;
   /// What happens to a call: fail, delay or drop_reply.
   Required<std::optional<std::string>> action;
-  /// Limits the rule to calls for this resource, or for a resource inside it.
+  /// Limits the rule to calls for this resource, or for a resource inside it. A call that creates
+  /// or lists resources counts as a call for their parent.
   std::optional<std::string> resource;
-  /// The status code of a call that fails, such as UNAVAILABLE.
+  /// The status code of a call that fails, such as UNAVAILABLE. That is the default.
   std::optional<std::string> code;
-  /// The error message of a call that fails.
+  /// The error message of a call that fails. It may have up to 1,024 bytes.
   std::optional<std::string> message;
   /// The length of a delay, or how long a call whose reply is dropped stays open.
   std::optional<std::string> duration;

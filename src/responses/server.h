@@ -29,12 +29,18 @@ struct Grant {
 
 /// `whoami`
 struct Caller {
+  /// Whether access control is on.
   bool access_control = false;
+  /// Whether the caller has a role on all resources.
   bool all_projects = false;
+  /// The projects that the caller can see.
   std::vector<std::string> projects;
+  /// Who the caller is authenticated as.
   std::optional<std::string> identity;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
+  /// The permissions that each of the caller's bindings gives it, with their resources.
   std::optional<std::vector<Grant>> grants;
+  /// Whether stored IAM policies might give the caller further permissions in Google's APIs.
   std::optional<bool> iam_policies;
   SLUICE_RESPONSE_FIELDS(access_control, all_projects, projects, identity, unavailable_shards,
                          grants, iam_policies);
@@ -62,6 +68,9 @@ struct QueuePresets {
 /// `GET history`
 struct ServerHistory {
   std::int64_t step_seconds = 0;
+  /// Counts for the intervals of step_seconds up to end_time: tasks_created, attempts_succeeded,
+  /// attempts_failed, tasks_gave_up, messages_published, messages_delivered and commands_refused
+  /// (work that was refused because of overload).
   std::map<std::string, std::vector<std::uint64_t>> series;
   std::optional<std::string> end_time;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
@@ -85,9 +94,13 @@ struct ClusterNode {
   std::string address;
   std::string state;
   std::string version;
+  /// The newest format that the node can read.
   std::uint64_t format_max = 0;
+  /// The node's position in the journal.
   std::int64_t offset = 0;
+  /// The number of records by which the node trails the owner.
   std::optional<std::int64_t> behind;
+  /// How a node in the state NEEDS_COPY is trying to get a copy.
   std::optional<std::string> activity;
   /// The keys of the settings in which the node differs from the owner.
   std::optional<std::vector<std::string>> differences;
@@ -97,6 +110,8 @@ struct ClusterNode {
 
 struct ClusterBackups {
   std::optional<double> newest_age_seconds;
+  /// Whether the newest backup and the journal would be enough to recover if all nodes lost their
+  /// disks.
   bool restorable = false;
   SLUICE_RESPONSE_FIELDS(newest_age_seconds, restorable);
 };
@@ -105,11 +120,15 @@ struct ClusterBackups {
 struct Cluster {
   std::string name;
   std::string owner;
+  /// The number of owners so far.
   std::uint64_t epoch = 0;
   std::uint64_t format = 0;
+  /// The node that has responded.
   std::string view_of;
   std::vector<ClusterNode> nodes;
+  /// Why a standby cannot reach an owner. The response then lists only that standby.
   std::optional<std::string> problem;
+  /// Only the owner returns this.
   std::optional<ClusterBackups> backups;
   SLUICE_RESPONSE_FIELDS(name, owner, epoch, format, view_of, nodes, problem, backups);
 };
@@ -118,7 +137,9 @@ struct RecoverySource {
   std::string name;
   std::optional<std::string> state;
   std::optional<std::int64_t> offset;
+  /// When the last write of this copy was made.
   std::optional<std::string> time;
+  /// What continuing from this copy would lose. It is missing if the copy cannot be chosen.
   std::optional<std::vector<std::string>> loses;
   SLUICE_RESPONSE_FIELDS(name, state, offset, time, loses);
 };
@@ -145,17 +166,28 @@ struct RaisedFormat {
 
 struct ShardNode {
   std::string address;
+  /// What the node does:
+  /// - SERVING: it serves its shard's resources.
+  /// - WAITING: it serves nothing until all shards confirm the first list that its shard has
+  ///   stored.
+  /// - STANDBY: it is a standby in the shard's cluster.
+  /// - UNREACHABLE: it did not respond.
   std::string state;
+  /// The version of the list that a SERVING or WAITING node uses.
   std::optional<std::int64_t> version;
+  /// Whether the node knows that all shards have confirmed that list.
   std::optional<bool> confirmed;
+  /// Why the node has refused a new list, or is unreachable.
   std::optional<std::string> problem;
   SLUICE_RESPONSE_FIELDS(address, state, version, confirmed, problem);
 };
 
 struct Shard {
   std::string name;
+  /// The patterns of the resources that are assigned to the shard.
   std::vector<std::string> resources;
   std::vector<ShardNode> nodes;
+  /// It is present if the shard is unreachable or has a different list.
   std::optional<std::string> problem;
   SLUICE_RESPONSE_FIELDS(name, resources, nodes, problem);
 };
@@ -164,8 +196,11 @@ struct Shard {
 struct NodeGroup {
   std::optional<std::string> shard;
   std::optional<Cluster> cluster;
+  /// The version of Sluice that the shard or server runs.
   std::string version;
   std::optional<double> backup_age_seconds;
+  /// True for a day after the server started without data although backups exist, which means that
+  /// it may have lost its disk.
   std::optional<bool> started_empty;
   /// The time from which the work of a previous server may be missing. It is present for a day
   /// after a server with `backup.restore_if_empty` has found that.
@@ -189,8 +224,11 @@ struct ShardListCheck {
 
 /// `shards`
 struct Shards {
+  /// The shard that has responded.
   std::string view_of;
+  /// The version of the shard list.
   std::int64_t version = 0;
+  /// Whether all shards have confirmed that list.
   bool confirmed = false;
   std::vector<Shard> shards;
   SLUICE_RESPONSE_FIELDS(view_of, version, confirmed, shards);

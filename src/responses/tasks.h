@@ -553,7 +553,10 @@ struct QueueFailure {
 
 struct TroubledKey {
   std::string key;
-  /// BLOCKED, ERRORS or PAUSED, as in keys:list, or UNRESPONSIVE if its requests hang.
+  /// BLOCKED, ERRORS or PAUSED, as in keys:list, or UNRESPONSIVE if its requests hang. For ERRORS,
+  /// the key must have tasks, and a single failure does not count within a minute of a success. For
+  /// UNRESPONSIVE, the requests must have been open for ten seconds on average. For PAUSED, the key
+  /// must have tasks.
   std::string status;
   SLUICE_RESPONSE_FIELDS(key, status);
 };
@@ -564,14 +567,21 @@ struct Queue {
   std::string state;
   std::string now;
   std::string summary;
+  /// Why the queue's next task is waiting, or NO_TASKS.
   std::vector<Reason> waits;
   std::uint64_t tasks = 0;
   std::int64_t in_flight = 0;
   double max_dispatches_per_second = 0;
   std::int64_t max_concurrent_dispatches = 0;
+  /// The rate limit after throttling. One throttled key does not lower it while other keys work.
   double effective_rate = 0;
   std::uint64_t executed_last_minute = 0;
   std::uint64_t dead_letters = 0;
+  /// The queue's health, as docs/reference/admin-api.md defines it. Requests hang if their average
+  /// age exceeds four times the recent latency plus three seconds. A failed attempt stops counting
+  /// after two hours or a restart, or after five minutes if the queue is empty. Unless it has a
+  /// failing key, an empty queue is healthy sooner if at most 100 tasks used up their retries, and
+  /// at least ten times as many succeeded.
   std::string status;
   std::vector<Reason> warnings;
   double configured_rate = 0;
@@ -585,13 +595,18 @@ struct Queue {
   std::optional<std::string> user_agent;
   /// The header lines that apply. Only `explain` returns them.
   std::optional<std::vector<HeaderLine>> header_lines;
+  /// The total number of keys.
   std::optional<std::uint64_t> key_count;
+  /// Up to five keys that are being held back.
   std::optional<std::vector<Key>> limited_keys;
+  /// The number of keys whose attempts have failed for ten minutes without a success.
   std::optional<std::uint64_t> failing_key_count;
   std::optional<std::vector<std::string>> failing_keys;  // some of them
   /// The number of other keys whose tasks do not get through. It may be too low if there are many.
   std::optional<std::uint64_t> troubled_key_count;
-  /// Up to ten of them, the most urgent first.
+  /// Up to ten of them, the most urgent first. After a restart, a key may be missing until its next
+  /// task is due. If the queue has more keys than fit in memory, a restart can also hide a paused
+  /// key.
   std::optional<std::vector<TroubledKey>> troubled_keys;
   // A shard sends its sort key and row number, which the merged overview replaces with its name.
   std::optional<std::uint64_t> rank;
