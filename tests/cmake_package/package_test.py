@@ -198,7 +198,7 @@ class Package(unittest.TestCase):
     def test_snippets(self) -> None:
         """The C++ on the pages of the libraries comes from the programs that tests run."""
         programs = " ".join("".join(path.read_text() for path in EXAMPLES.glob("*.cc")).split())
-        for page in "docs/clients/consumer.md", "docs/clients/workqueue.md", "lib/sink/README.md":
+        for page in "lib/consumer/README.md", "lib/workqueue/README.md", "lib/sink/README.md":
             self.assertTrue(blocks(page, "cpp"), page)
             for block in blocks(page, "cpp"):
                 self.assertIn(" ".join(block.split()), programs, page)

@@ -269,7 +269,7 @@ class Work(Commands, ShellCase):
 
 class RecipesOfTheManual(ShellCase):
     def test_the_work_is_done_only_if_each_step_succeeds(self):
-        section = (ROOT / "docs/clients/consumer.md").read_text().partition("### Background processes")[2].partition("\n### ")[0]
+        section = (ROOT / "docs/clients/processes.md").read_text().partition("## Background processes")[2].partition("\n## ")[0]
         with_jobs, with_filter = re.findall(r"```bash\n(.*?)```", section, re.S)
         steps = ["notify", "resize", "upload"]
         for step in steps:
