@@ -1,6 +1,19 @@
-# Static checks of the source tree, registered as tests.
+# Checks of the source tree, registered as tests.
 if(SLUICE_CORE_ONLY)
   return()
+endif()
+
+# Writes the generated pages of docs/reference. As a test, it fails if they are out of date.
+if(TARGET sluice_admin AND TARGET sluice_sink_runner)
+  set(SLUICE_SPEAKS_API ON)
+  sluice_executable(reference_pages
+    SOURCES reference/main.cc reference/markdown.cc reference/access_pages.cc reference/server_pages.cc reference/sink_page.cc
+    DEPS sluice_admin sluice_sink_runner)
+  sluice_cold_code(reference_pages)
+  target_include_directories(reference_pages PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
+  add_test(NAME reference_pages COMMAND reference_pages --check "${PROJECT_SOURCE_DIR}/docs/reference")
+  set_tests_properties(reference_pages PROPERTIES LABELS unit TIMEOUT 60)
+  add_custom_target(update_reference COMMAND reference_pages --write "${PROJECT_SOURCE_DIR}/docs/reference" VERBATIM)
 endif()
 
 # sluice_static_check(NAME SUITE COMMAND ...)

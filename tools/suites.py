@@ -71,6 +71,7 @@ RULES = [
     Rule("tidy_workflows", ".github"),
     Rule("tidy_bench_starts", "bench tests/support"),
     Rule("tidy_build_tools", "tools"),
+    Rule("reference_pages", "docs/reference src/access src/admin src/config src/telemetry src/sink_runner lib/sink"),
 
     Rule("admin_test", "src/yaml src/config src/responses src/telemetry src/console src/core/tasks/flows"),
     Rule("engine(_real)?_test", f"{STORAGE} src/journal"),
@@ -97,7 +98,7 @@ RULES = [
     Rule("reverse_proxy", f"{TRANSPORT} docs/examples lib/gcp src/admin src/console"),
     Rule("package_snippets", "docs/clients docs/examples/cpp lib/sink/README.md"),
     Rule("package_.*", "cmake include/sluice lib/README.md docs/examples/cpp", "all"),
-    Rule("alerts.*", "packaging/monitoring docs/reference/metrics.md src/telemetry"),
+    Rule("alerts.*", "packaging/monitoring docs/reference/server-metrics.md docs/reference/sink-options.md src/telemetry"),
     Rule("packaging.*", "packaging"),
     Rule("manual_site", "*.md mkdocs.yml tools/mkdocs_links.py"),
     Rule("manual_.*", "README.md docs/examples docs/guides docs/operations/shards.md", "all"),

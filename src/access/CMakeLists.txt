@@ -14,7 +14,7 @@ sluice_library(sluice_access
 
 sluice_test(access_test
   SOURCES
-    authenticator_test.cc identity_test.cc key_set_test.cc policy_test.cc reference_test.cc resource_pattern_test.cc roles_test.cc
+    authenticator_test.cc identity_test.cc key_set_test.cc policy_test.cc resource_pattern_test.cc roles_test.cc
     act_as_test.cc route_rule_test.cc testing/token_signer.cc token_table_test.cc unknown_keys_test.cc web_token_claims_test.cc
     web_token_test.cc
   DEPS sluice_access

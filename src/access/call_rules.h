@@ -2,7 +2,7 @@
 #pragma once
 
 // The permission that each method of the public APIs needs, over gRPC and REST. The server's checks
-// and docs/reference/access.md are derived from it. A method without a row does not compile
+// and docs/reference/permissions.md are derived from it. A method without a row does not compile
 // (front::Method). Other HTTP routes are in admin/routes.cc.
 //
 // Constant data; any thread.

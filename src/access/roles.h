@@ -3,8 +3,8 @@
 
 // The roles that members can have: Sluice's own, and Google's predefined roles for its APIs and for
 // whole projects. Google's roles have the same permissions as at Google. In addition, those that
-// may list tasks or change a queue may do the same with the queue's keys. A test compares
-// docs/reference/access.md with the table.
+// may list tasks or change a queue may do the same with the queue's keys. The list in
+// docs/reference/permissions.md is generated from the table.
 //
 // Constant data; any thread.
 

@@ -35,6 +35,8 @@ struct Route {
     kLargeBody = 32,
   };
 
+  /// What the call does, as docs/reference/admin-calls.md shows it.
+  std::string_view purpose;
   access::RouteRule rule;
   /// Without a handler, HttpApi responds with 404.
   std::variant<std::monostate, handlers::Immediate, handlers::Stepped, handlers::Deferred,

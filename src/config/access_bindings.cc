@@ -37,7 +37,8 @@ class BindingReader {
       ForEach(value, key, "a role such as sender", [this](const std::string& text) -> Status {
         const access::Role* const role = access::FindRole(text);
         if (role == nullptr) {
-          return InvalidArgument("\"{}\" is not a role; docs/reference/access.md lists them", text);
+          return InvalidArgument("\"{}\" is not a role; docs/reference/permissions.md lists them",
+                                 text);
         }
         binding_.permissions = binding_.permissions | role->permissions;
         has_role_ = true;

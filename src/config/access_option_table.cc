@@ -54,9 +54,10 @@ void AddAccessOptions(std::vector<Option>* table) {
       &O::access, &A::iam_policies));
   add(SwitchOption("access.require_act_as",
                    "Let callers attach a service account's tokens to tasks and pushes only if they "
-                   "have the permission iam.serviceAccounts.actAs on that account. With access "
-                   "control, the default is true.",
+                   "have the permission iam.serviceAccounts.actAs on that account. It is on by "
+                   "default whenever access control is.",
                    &O::access, &A::require_act_as));
+  table->back().default_value.clear();  // it depends on the other settings
 }
 
 }  // namespace sluice::config

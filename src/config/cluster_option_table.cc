@@ -60,11 +60,12 @@ void AddClusterOptions(std::vector<Option>* table) {
       ParseClusterName, &O::cluster, &C::name));
   add(DurationOption("cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
                      "How long the owner keeps serving when it cannot reach the journal. A standby "
-                     "takes over after 1.5 times this long.",
+                     "takes over after 1.5 times this long. It can be from 200ms to 1m.",
                      &O::cluster, &C::lease));
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
                      "Under heavy load, how long calls may wait so that Sluice can write them to "
-                     "the journal together. Waiting saves writes but adds latency.",
+                     "the journal together. Waiting saves writes but adds latency. It can be up to "
+                     "1s, and with 0s, calls never wait.",
                      &O::cluster, &C::linger));
   // Empty by default, so that any value can be refused with Kafka.
   add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),

@@ -5,7 +5,6 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
-#include <set>
 #include <sstream>
 #include <string>
 
@@ -401,36 +400,6 @@ TEST(Config, QueuesAreCheckedAgainstTheFinalLimits) {
             "projects/p/locations/l/queues/q: 501 is above limits.dispatches_per_second_max 500");
   limits.dispatches_per_second_max = 501;
   EXPECT_TRUE(CheckQueues(*config, limits).ok());
-}
-
-TEST(Config, TheReferencePageHasExactlyTheKeysOfTheTables) {
-  // Rows of the page begin with the key between back quotes.
-  const std::string page = ReadSource("docs/reference/configuration.md");
-  std::map<std::string, std::string> rows;
-  std::istringstream lines(page);
-  for (std::string line; std::getline(lines, line);) {
-    if (!line.starts_with("| `")) continue;
-    const std::size_t end = line.find('`', 3);
-    EXPECT_TRUE(rows.emplace(line.substr(3, end - 3), line).second) << "twice: " << line;
-  }
-  for (const Option& option : Options()) {
-    const auto row = rows.find(std::string(option.key));
-    ASSERT_NE(row, rows.end()) << option.key << " is missing in the page";
-    const std::string& value = option.default_value;
-    EXPECT_THAT(row->second, HasSubstr("| " + (value.empty() ? "" : "`" + value + "`")))
-        << option.key;
-    EXPECT_THAT(row->second, HasSubstr(std::string(option.help)));
-    rows.erase(row);
-  }
-  for (const auto* table : {&QueueSettings(), &QueueSynonyms()}) {
-    for (const QueueSetting& setting : *table) {
-      const auto row = rows.find("queues[]." + std::string(setting.key));
-      ASSERT_NE(row, rows.end()) << setting.key << " is missing in the page";
-      EXPECT_THAT(row->second, HasSubstr(std::string(setting.help)));
-      rows.erase(row);
-    }
-  }
-  EXPECT_TRUE(rows.empty()) << rows.begin()->first << " is in the page only";
 }
 
 TEST(Config, TheQuickstartExampleIsValid) {

@@ -112,7 +112,7 @@ void AddMessaging(std::vector<Option>* table) {
                    &O::pubsub, &P::is_modack_range_strict));
   add(ChoiceOption("pubsub.ack_failure_status", "FAILED_PRECONDITION|INVALID_ARGUMENT",
                    "Status of a failed acknowledgement under exactly-once delivery. Google returns "
-                   "INVALID_ARGUMENT.",
+                   "INVALID_ARGUMENT. The first reason in its details changes accordingly.",
                    &O::pubsub, &P::is_ack_failure_invalid_argument));
   add(SwitchOption(
       "pubsub.accept_exports",
@@ -141,8 +141,8 @@ void AddMessaging(std::vector<Option>* table) {
                     "Maximum number of subscriptions in all projects.", &O::message_limits,
                     &L::subscriptions_max));
   add(IntegerOption("limits.snapshots_max", 1, 10'000'000,
-                    "Maximum number of snapshots in all projects.", &O::message_limits,
-                    &L::snapshots_max));
+                    "Maximum number of snapshots (saved backlogs) in all projects.",
+                    &O::message_limits, &L::snapshots_max));
   add(IntegerOption("limits.jobs_max", 1, 100'000, "Maximum number of jobs in all projects.",
                     &O::jobs_max));
   add(IntegerOption("limits.schemas_max", 1, 10'000'000,

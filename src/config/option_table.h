@@ -3,7 +3,7 @@
 
 // The table of server options. Flags, environment variables and keys of the configuration file are
 // three spellings of the same option: `limits.queues_max`, `--limits-queues-max` and
-// `SLUICE_LIMITS_QUEUES_MAX`. A test compares docs/reference/configuration.md with the table.
+// `SLUICE_LIMITS_QUEUES_MAX`. docs/reference/server-options.md is generated from the table.
 //
 // Threading: the table is built on first use and never changes.
 

@@ -239,14 +239,17 @@ std::vector<QueueSetting> MakeSettings() {
               StoreIn(ParseState, &QueueDraft::queue, &QueueDeclaration::state)),
       Setting(kSampling, "NUMBER", "Fraction of attempts to log, from 0 to 1.",
               Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
-      Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
+      Setting("task_ttl", "DURATION",
+              "How long a task may wait before it expires, from 10 days to 10 years. Raise it to "
+              "schedule tasks more than 30 days ahead.",
               Store(DurationIn(10 * kDay, kForever), &QueuePatch::task_ttl)),
       Setting("tombstone_ttl", "DURATION",
-              "How long a finished task's name stays reserved to prevent duplicates.",
+              "How long a finished task's name stays reserved to prevent duplicates, from 1 hour "
+              "to 9 days.",
               Store(DurationIn(absl::Hours(1), 9 * kDay), &QueuePatch::tombstone_ttl)),
       Map(kHttpTarget,
           "Overrides for the requests of the queue's HTTP tasks, as in the API. Omitted parts keep "
-          "the task's values.",
+          "the task's values. Use it to replace the URL, method, headers or token of every task.",
           kHttpTarget, HttpTarget::descriptor(), SetHttpTarget),
       Map(kRouting, "Routing of the queue's App Engine tasks: service, version, instance.",
           kRouting, AppEngineRouting::descriptor(), SetRoutingOverride),

@@ -38,8 +38,7 @@ sluice_test(sink_runner_test
     mapping/table_column_test.cc mapping/template_checks_test.cc
     run/checkpoint_store_test.cc run/create_results_test.cc run/dead_letter_file_test.cc run/failure_policies_test.cc
     run/run_loop_test.cc run/progress_test.cc run/run_metrics_test.cc run/run_state_test.cc
-  DEPS sluice_sink_runner sluice_env_sim sluice_env_sync_watch
-  DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  DEPS sluice_sink_runner sluice_env_sim sluice_env_sync_watch)
 
 if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_task_sink  # the part with real clients

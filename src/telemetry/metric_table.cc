@@ -25,7 +25,7 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_job_runs_succeeded_total", kCounter, "runs", "name", "Runs that succeeded."},
       {"sluice_job_runs_failed_total", kCounter, "runs", "name", "Runs whose last retry failed."},
       {"sluice_job_runs_skipped_total", kCounter, "runs", "name, reason",
-       "Occurrences without a run: missed, overlap, paused or clock_change."},
+       "Scheduled times without a run: missed, overlap, paused or clock_change."},
       {"sluice_job_last_success_timestamp_seconds", kGauge, "seconds", "name",
        "When a run last succeeded; 0 if none has."},
 
@@ -42,9 +42,11 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_stall_seconds", kGauge, "seconds", "", "Length of the current stall, or 0."},
       {"sluice_commands_cold_total", kCounter, "commands", "",
        "Commands that had to wait for a read from disk."},
-      {"sluice_inbox_commands", kGauge, "commands", "", "Commands that wait for the lane."},
+      {"sluice_inbox_commands", kGauge, "commands", "",
+       "Commands that wait for the lane. If this stays high, calls arrive faster than the server "
+       "can process them."},
       {"sluice_overlay_keys", kGauge, "keys", "",
-       "Changed keys that are in the log but not yet in the store."},
+       "Changed database keys that are in the log but not yet in the store."},
       {"sluice_frames_total", kCounter, "frames", "", "Frames written to the log."},
       {"sluice_frame_bytes_total", kCounter, "bytes", "", "Bytes of frames written to the log."},
       {"sluice_log_bytes", kGauge, "bytes", "", "Size of all log segments on disk."},
@@ -52,15 +54,18 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_store_memory_bytes", kGauge, "bytes", "", "Memory held by the store."},
       {"sluice_store_disk_bytes", kGauge, "bytes", "", "Size of the store on disk."},
       {"sluice_store_unflushed_bytes", kGauge, "bytes", "",
-       "Changes in the store that are durable only in the log."},
+       "Changes in the store that are durable only in the log, from which a start after a crash "
+       "reads them again."},
       {"sluice_disk_space_low", kGauge, "0 or 1", "",
        "1 while new work is refused because the disk is nearly full."},
       {"sluice_disk_waiting", kGauge, "0 or 1", "",
        "1 while a write waits for disk space, or a standby has stopped following for lack of it."},
       {"sluice_message_live_bytes", kGauge, "bytes", "",
-       "Messages that a subscription, a snapshot or a retention setting can still deliver."},
+       "Size of the live messages: those that a subscription, a snapshot or a retention setting "
+       "can still deliver."},
       {"sluice_log_reclaimable_bytes", kGauge, "bytes", "",
-       "Space in completed log segments that live messages do not need."},
+       "Space in completed log segments that live messages do not need. The server frees it over "
+       "time."},
       {"sluice_history_bytes", kGauge, "bytes", "", "Size of the history of finished tasks."},
       {"sluice_history_oldest_timestamp_seconds", kGauge, "seconds", "",
        "How far back the history reaches; absent while it is empty."},
@@ -95,10 +100,11 @@ const std::vector<MetricDescription>& MetricTable() {
       // Tasks and their attempts.
       {"sluice_tasks_created_total", kCounter, "tasks", "", "Tasks created."},
       {"sluice_tasks_ended_total", kCounter, "tasks", "end",
-       "Tasks ended: done, deleted, purged, expired, exhausted, queue_deleted."},
+       "Tasks ended: done, deleted, purged, expired, exhausted, queue_deleted. `done` means "
+       "delivered, and `exhausted` means failed with no retries left."},
       {"sluice_dead_letters_total", kCounter, "tasks", "event",
-       "Dead letters by event: kept, evicted, expired, redriven, "
-       "deleted."},
+       "Dead letters by event: kept, evicted, expired, redriven, deleted. `kept` counts new dead "
+       "letters, and `evicted` those deleted to make room."},
       {"sluice_attempts_started_total", kCounter, "attempts", "",
        "Attempts started by the engine."},
       {"sluice_attempts_finished_total", kCounter, "attempts", "result",
@@ -115,18 +121,20 @@ const std::vector<MetricDescription>& MetricTable() {
        "Reads from the log of messages that were not in memory."},
       {"sluice_pushes_total", kCounter, "requests", "outcome",
        "Requests to push endpoints: started, and how they ended: acknowledged, refused, timed_out, "
-       "connection_failed."},
+       "connection_failed. Each push counts twice, so don't add up all outcomes."},
       {"sluice_subscriptions", kGauge, "subscriptions", "", "Subscriptions."},
       {"sluice_subscriptions_not_shown", kGauge, "subscriptions", "",
        "Subscriptions beyond the first 1000 in name order. Only the 100 whose work has waited "
        "longest have gauges for alerts."},
       {"sluice_subscription_backlog_messages", kGauge, "messages", "subscription",
-       "Unacknowledged messages, including those that the filter has yet to exclude."},
+       "Unacknowledged messages, including those that the filter has yet to exclude, so "
+       "subscribers may receive fewer."},
       {"sluice_subscription_leased_messages", kGauge, "messages", "subscription",
        "Messages currently leased to receivers."},
       {"sluice_subscription_oldest_unacked_timestamp_seconds", kGauge, "seconds", "subscription",
        "Publish time of the oldest unacknowledged message; absent when there is none."},
-      {"sluice_subscription_streams", kGauge, "streams", "subscription", "Open streams."},
+      {"sluice_subscription_streams", kGauge, "streams", "subscription",
+       "Open StreamingPull calls."},
       {"sluice_subscription_delivered_total", kCounter, "messages", "subscription",
        "Messages delivered, including redeliveries."},
       {"sluice_subscription_redelivered_total", kCounter, "messages", "subscription",
@@ -138,7 +146,9 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_subscription_dead_lettered_total", kCounter, "messages", "subscription",
        "Messages forwarded to the dead letter topic."},
       {"sluice_subscription_dead_lettered_unread_total", kCounter, "messages", "subscription",
-       "Times that a message was due to go to a dead letter topic with no subscription for it."},
+       "Times that a message was due to go to a dead letter topic with no subscription for it. "
+       "Unless that topic retains messages, Sluice keeps redelivering the message. It is lost in "
+       "strict mode, or if a client other than Sluice's consumer has published it there."},
 
       // Queues.
       {"sluice_events_published_total", kCounter, "events", "",
@@ -171,7 +181,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 while the queue is neither paused nor disabled."},
       {"sluice_queue_next_schedule_timestamp_seconds", kGauge, "seconds since 1970", "queue",
        "Schedule time of the queue's next task, or of the oldest due task of an ordered key if "
-       "that is earlier; absent when it has none in memory."},
+       "that is earlier; absent when it has none in memory. If this time is long past, the queue "
+       "is running late."},
 
       // What leaves the process.
       {"sluice_dispatch_duration_seconds", kHistogram, "seconds", "outcome",
@@ -180,7 +191,7 @@ const std::vector<MetricDescription>& MetricTable() {
        "Responses by class of their status: 1xx to 5xx, other."},
       {"sluice_dispatch_open", kGauge, "attempts", "", "HTTP attempts in flight."},
       {"sluice_dispatch_refused_total", kCounter, "attempts", "",
-       "Attempts rejected because too many were in flight."},
+       "Attempts that the server itself rejected because too many were in flight."},
       {"sluice_dispatch_abandoned_total", kCounter, "attempts", "",
        "Attempts abandoned at shutdown, without an outcome."},
       {"sluice_dispatch_connections_opened_total", kCounter, "connections", "",
@@ -194,8 +205,9 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_connections_served_total", kCounter, "connections", "protocol",
        "Connections handed to grpc or http1."},
       {"sluice_connections_closed_early_total", kCounter, "connections", "reason",
-       "Connections closed before their protocol was served: refused, expired, evicted, hung_up, "
-       "out_of_descriptors."},
+       "Connections closed before their protocol was served: refused (an unknown or forbidden "
+       "protocol), expired (the client was too slow to begin), evicted (too many were pending), "
+       "hung_up, out_of_descriptors."},
       {"sluice_connections_closed_for_memory_total", kCounter, "connections", "",
        "Connections and streams closed because the memory for connections ran out."},
       {"sluice_connections_open", kGauge, "connections", "", "Open connections."},
@@ -211,17 +223,20 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_cluster_needs_copy", kGauge, "0 or 1", "",
        "1 while this node waits for or fetches a copy of the data."},
       {"sluice_cluster_restorable", kGauge, "0 or 1", "",
-       "On the owner: 1 if a scheduled backup is younger than the journal's retention."},
-      {"sluice_cluster_epoch", kGauge, "owners", "", "Owners that the cluster has had."},
+       "On the owner: 1 if a scheduled backup is younger than the journal's retention. The two are "
+       "then enough to recover if all nodes lose their disks."},
+      {"sluice_cluster_epoch", kGauge, "owners", "",
+       "Owners that the cluster has had. It rises with each failover or hand-over."},
       {"sluice_cluster_format", kGauge, "number", "", "The format that the cluster writes."},
       {"sluice_cluster_offset", kGauge, "records", "",
-       "Offset of the last accepted record that this node has."},
+       "Offset in the journal of the last accepted record that this node has."},
       {"sluice_cluster_standbys", kGauge, "nodes", "",
        "On the owner: standbys that report and have caught up."},
       {"sluice_cluster_standby_lag_records", kGauge, "records", "standby",
        "On the owner: how far a standby was behind at its last report."},
       {"sluice_cluster_differing_settings", kGauge, "settings", "standby",
-       "On the owner: how many of a standby's secrets, tokens and outbound rules differ."},
+       "On the owner: how many of a standby's secrets, tokens and outbound rules differ. A "
+       "failover would change these settings."},
       {"sluice_cluster_foreign_records_total", kCounter, "records", "",
        "Records of other writers in the journal, which were skipped."},
       {"sluice_cluster_forwarded_calls_total", kCounter, "calls", "",
@@ -229,7 +244,8 @@ const std::vector<MetricDescription>& MetricTable() {
 
       // Shards.
       {"sluice_shards_list_version", kGauge, "number", "", "Version of the shard list in use."},
-      {"sluice_shards_list_confirmed", kGauge, "0 or 1", "", "1 once all shards have adopted it."},
+      {"sluice_shards_list_confirmed", kGauge, "0 or 1", "",
+       "1 once all shards have adopted the list, and 0 while a change is in progress."},
       {"sluice_shards_up", kGauge, "0 or 1", "shard",
        "1 if the shard responds with the same list."},
       {"sluice_shards_forwarded_calls_total", kCounter, "calls", "",

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The names and descriptions of all metrics. MetricPage accepts only names from this table, and a
-// test compares docs/reference/metrics.md with it.
+// The names and descriptions of all metrics. MetricPage accepts only names from this table, and
+// docs/reference/server-metrics.md is generated from it.
 //
 // Constant data; any thread.
 

@@ -6,8 +6,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <map>
 #include <set>
 #include <sstream>
 #include <string>
@@ -173,34 +171,6 @@ TEST(RpcRecorder, CountsCallsByMethodAndCodeAndOpenCalls) {
   EXPECT_EQ(all[1].by_code[static_cast<std::size_t>(absl::StatusCode::kNotFound)], 1u);
   EXPECT_EQ(all[2].method.name, "other");
   EXPECT_EQ(all[2].by_code[static_cast<std::size_t>(absl::StatusCode::kUnknown)], 1u);
-}
-
-TEST(Metrics, TheReferencePageListsExactlyTheTable) {
-  std::ifstream in(std::string(SLUICE_SOURCE_DIR) + "/docs/reference/metrics.md");
-  std::map<std::string, std::string> rows;
-  std::map<std::string, int> rows_below;
-  std::string heading;
-  for (std::string line; std::getline(in, line);) {
-    if (line.starts_with("#")) {
-      heading = line;
-      EXPECT_TRUE(rows_below.emplace(heading, 0).second) << heading << " is there twice";
-    }
-    if (!line.starts_with("| `")) continue;
-    ++rows_below[heading];
-    EXPECT_TRUE(rows.emplace(line.substr(3, line.find('`', 3) - 3), line).second) << line;
-  }
-  for (const MetricDescription& metric : MetricTable()) {
-    const auto row = rows.find(std::string(metric.name));
-    ASSERT_NE(row, rows.end()) << metric.name << " is missing in the page";
-    EXPECT_THAT(row->second, HasSubstr(std::string(metric.unit)));
-    EXPECT_THAT(row->second, HasSubstr(std::string(metric.labels)));
-    EXPECT_THAT(row->second, HasSubstr(std::string(metric.help)));
-    rows.erase(row);
-  }
-  EXPECT_TRUE(rows.empty()) << rows.begin()->first << " is in the page only";
-  EXPECT_EQ(rows_below.erase("# Metrics"), 1u);
-  EXPECT_EQ(rows_below.erase("## Alerts"), 1u);
-  for (const auto& [title, count] : rows_below) EXPECT_GT(count, 0) << title << " has no metric";
 }
 
 }  // namespace

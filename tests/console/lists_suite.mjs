@@ -251,7 +251,7 @@ test('a search among very many keys reads a bounded number of them once, and sti
 });
 
 test('every role sees what the APIs let it read, and is offered nothing that they refuse', SLOW, async (context) => {
-  const manual = fs.readFileSync(new URL('../../docs/reference/access.md', import.meta.url), 'utf8');
+  const manual = fs.readFileSync(new URL('../../docs/reference/permissions.md', import.meta.url), 'utf8');
   const roles = [...manual.split('| Role | Meaning |')[1].split('\n\n')[0].matchAll(/^\| `(\S+)` \|/gm)].map(([, role]) => role);
   assert.ok(roles.length >= 26);
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-roles-'));

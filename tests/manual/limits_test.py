@@ -27,8 +27,7 @@ class Limits(CommandTest):
         self.serve("--topics", "orders:worker")
         self.paused_queue("mail")
         defaults, probes = self.defaults(), self.probes()
-        # The test of the option table keeps that page equal to the code.
-        options = dict(re.findall(r"^\| `([\w.]+)` \| `(\w+)` \|", (REFERENCE / "configuration.md").read_text(), re.MULTILINE))
+        options = dict(re.findall(r"^\| `([\w.]+)` \| `(\w+)` \|", (REFERENCE / "server-options.md").read_text(), re.MULTILINE))
         rows = re.findall(r"^\| (.+) \| (\d.*) \| (.+) \|$", (REFERENCE / "limits.md").read_text(), re.MULTILINE)
         for limit, text, setting in rows:
             with self.subTest(limit):

@@ -214,12 +214,12 @@ def metrics_in(query):
 
 @pytest.fixture(scope="module")
 def documented():
-    """The labels of each metric. A unit test compares the manual's tables with the server's."""
-    rows = re.findall(r"^\| `(\w+)` \|[^|]*\|([^|]*)\|", (ROOT / "docs/reference/metrics.md").read_text(), re.M)
+    """The labels of each metric, from the pages that are generated from the code."""
+    rows = re.findall(r"^\| `(\w+)` \|[^|]*\|([^|]*)\|", (ROOT / "docs/reference/server-metrics.md").read_text(), re.M)
     labels = {name: set(re.findall(r"\w+", text)) for name, text in rows}
     for name in [each for each in labels if each.endswith("_duration_seconds")]:
         labels |= {f"{name}_{part}": labels[name] | {"le"} for part in ("bucket", "sum", "count")}
-    of_sink = re.findall(r'"(sluice_sink_\w+)"', (ROOT / "src/sink_runner/run/run_metrics.cc").read_text())
+    of_sink = re.findall(r"^\| `(sluice_sink_\w+)`", (ROOT / "docs/reference/sink-options.md").read_text(), re.M)
     return labels | {name: {"queue"} for name in of_sink} | {"up": set()}
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each method of each API, over gRPC and REST, and each call of the admin API, with each role: the server allows
-what access.md and admin-api.md in docs/reference say. The methods are those that the server itself describes, so that none is left out.
+what permissions.md and admin-calls.md in docs/reference say. The methods are those that the server itself describes, so that none is left out.
 The roles of the last release must also allow the same calls as they did there.
 """
 
@@ -43,7 +43,7 @@ def roles_in(cells):
 def read_page():
     """What the pages say: {service: {method: roles}} and {(verb, path): roles}."""
     methods, routes, services, in_table = {}, {}, [], False
-    text = (REFERENCE / "access.md").read_text() + (REFERENCE / "admin-api.md").read_text()
+    text = (REFERENCE / "permissions.md").read_text() + (REFERENCE / "admin-calls.md").read_text()
     for line in text.splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")] if line.startswith("| ") else []
         if not cells:
@@ -55,7 +55,7 @@ def read_page():
             for service in services:
                 methods.setdefault(service, {})[cells[0].strip("`")] = roles_in(cells)
         elif re.match(r"`[A-Z ]+ /", cells[0]):
-            *verbs, path = re.sub(r"\{\w+\}", "*", cells[0].strip("`")).split(" ")
+            *verbs, path = cells[0].strip("`").split(" ")
             routes.update({(verb, path): roles_in(cells) for verb in verbs})
     return methods, routes
 

@@ -56,7 +56,7 @@ class Help(CommandTest):
 
     def test_the_long_help_has_every_setting_of_the_manual_below_a_topic(self):
         text = "\n".join(self.lines("serve", "--help"))
-        manual = (ROOT / "docs/reference/configuration.md").read_text()
+        manual = (ROOT / "docs/reference/server-options.md").read_text()
         flags = re.findall(r"^  --([\w-]+)", text, re.M)
         keys = {re.sub("[._]", "-", key) for key in re.findall(r"^\| `([\w.]+)` \|[^|\n]*\|.*\|.*\|$", manual, re.M)}
         self.assertEqual((set(flags) - keys, len(flags)), ({"check", "help"}, len(set(flags))))

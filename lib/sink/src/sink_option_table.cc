@@ -28,11 +28,12 @@ constexpr std::int64_t kOneMillisecond = 1'000'000;
 // clang-format off
 constexpr SinkOption kSinkOptions[] = {
     {"sink.delivery-guarantee", &SinkDraft::set_guarantee,
-     0, "GUARANTEE", "", "at-least-once or exactly-once"},
+     0, "GUARANTEE", "", "at-least-once or exactly-once. Default: at-least-once"},
     {"sink.in-flight.max-tasks", &WriterBuilder::set_max_in_flight_tasks,
      1, "N", "1000", "Maximum number of creates in flight"},
     {"sink.channel-pool-size", &WriterBuilder::set_channel_pool_size,
-     1, "N", "", "Number of connections; without it, up to 8 are opened as needed"},
+     1, "N", "", "Number of connections. If they are full, further calls wait, which counts toward "
+                 "their timeout. Default: up to 8, as needed"},
     {"sink.recovery.initial-backoff", &WriterBuilder::set_recovery_initial_backoff,
      kOneMillisecond, "TIME", "100ms", "Backoff before the first retry"},
     {"sink.recovery.max-backoff", &WriterBuilder::set_recovery_max_backoff,
@@ -47,25 +48,28 @@ constexpr SinkOption kSinkOptions[] = {
     {"sink.recovery.not-found.max-attempts", &WriterBuilder::set_not_found_recovery_max_attempts,
      1, "N", "3", "Maximum number of attempts after NOT_FOUND"},
     {"sink.recovery.queue-wake-time", &WriterBuilder::set_queue_wake_time,
-     0, "TIME", "0s", "Keep retrying NOT_FOUND for at least this long"},
+     0, "TIME", "0s", "Keep retrying NOT_FOUND for at least this long. With exactly-once, this "
+                      "does not extend the deadline for creating a task"},
     {"sink.metrics.per-destination", &WriterBuilder::set_per_destination_metrics,
      0, "BOOL", "false", "Keep counters for each queue"},
     {"sink.startup-guard", &WriterBuilder::set_startup_guard,
      0, "BOOL", "false", "Hold refused records until a task is created"},
     {"sink.staged.name-retention", &StagedBuilder::set_name_retention,
-     1, "TIME", "1h", "How long the queue keeps the names of deleted tasks"},
+     1, "TIME", "1h", "How long the sink may rely on the queue to remember the name of a finished "
+                      "task. It must not exceed the queue's tombstone_ttl"},
     {"sink.staged.clock-skew-allowance", &StagedBuilder::set_clock_skew_allowance,
-     0, "TIME", "5 min", "Maximum difference between clocks"},
+     0, "TIME", "5 min", "Maximum difference between the clocks of your machines"},
     {"sink.staged.request-timeout", &StagedBuilder::set_request_timeout,
-     1, "TIME", "20s", "Timeout of each create"},
+     1, "TIME", "20s", "Timeout of each create; at Google, at most 30s"},
     {"sink.staged.max-tasks", &StagedBuilder::set_max_staged_tasks,
      1, "N", "100000", "Maximum number of tasks in a batch"},
     {"sink.staged.max-bytes", &StagedBuilder::set_max_staged_bytes,
-     1, "SIZE", "64mb", "Maximum size of a batch"},
+     1, "SIZE", "64mb", "Maximum size of a batch, up to 2gb"},
     {"sink.staged.verify-queue-retention", &StagedBuilder::set_verify_queue_retention,
-     0, "BOOL", "true", "Check how long the queue keeps names"},
+     0, "BOOL", "true", "Check at startup how long the queue keeps names"},
     {"sink.staged.expired-envelope-policy", &StagedBuilder::set_expired_envelope_policy,
-     0, "POLICY", "", "fail, assume-committed, create-anyway or drop"},
+     0, "POLICY", "fail", "For a staged task that was not created in time: fail, assume-committed, "
+                          "create-anyway or drop"},
 };
 // clang-format on
 

@@ -4,8 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <iterator>
 #include <map>
 
 #include "sink_runner/options/option_table.h"
@@ -333,14 +331,6 @@ TEST(Options, ADeadLetterTopicNeedsItsPolicy) {
 TEST(Options, KeysAreUnique) {
   std::map<std::string_view, int> counts;
   for (const Option& option : Options()) EXPECT_EQ(++counts[option.key], 1) << option.key;
-}
-
-TEST(Options, TheReferencePageHasEachKey) {
-  std::ifstream page(SLUICE_SOURCE_DIR "/docs/clients/sink.md");
-  const std::string text(std::istreambuf_iterator<char>(page), {});
-  for (const Option& option : Options()) {
-    EXPECT_THAT(text, HasSubstr(fmt::format("| `{}` |", option.key)));
-  }
 }
 
 }  // namespace

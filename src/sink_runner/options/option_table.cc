@@ -141,7 +141,8 @@ std::vector<Option> CsvOptions() {
   using R = RunnerOptions;
   using I = InputOptions;
   return {
-      {"format", kValue, "FORMAT", "Format of files and pipes: auto, json or csv",
+      {"format", kValue, "FORMAT",
+       "Format of files and pipes: auto, json or csv. Any csv.* option selects csv",
        StoreIn(ParseInputFormat, &R::input, &I::format), "auto"},
       {"csv.delimiter", kValue, "CHARACTER", "A character, or tab. Default: that of the header",
        StoreIn(ParseDelimiter, &R::input, &I::delimiter)},
@@ -155,9 +156,12 @@ std::vector<Option> CsvOptions() {
 std::vector<Option> SourceAndQueueOptions() {
   std::vector<Option> table = {
       {"from", kValue, "SOURCE",
-       "FILE or - (repeatable); pubsub:SUBSCRIPTION; kafka:TOPIC; postgres:TABLE", SetFrom},
+       "A file (repeat the flag for several), - for standard input, pubsub:SUBSCRIPTION, "
+       "kafka:TOPIC or postgres:[SCHEMA.]TABLE",
+       SetFrom},
       {"until-empty", kSwitch, "",
-       "Exit when the subscription, Kafka topic or table has no more records",
+       "Exit when the source has no more records. A subscription must be idle for a second, or ten "
+       "at Google. For Kafka, this is the same as --kafka.stop-at-end",
        StoreIn(ParseBool, &RunnerOptions::stops_when_empty)},
       {"dry-run", kSwitch, "", "Print the first requests and check all records; create no task",
        StoreIn(ParseBool, &RunnerOptions::is_dry_run)},
@@ -170,7 +174,7 @@ std::vector<Option> SourceAndQueueOptions() {
       {"location", kValue, "ID", "Location for short names [SLUICE_LOCATION]", AcceptNamePart,
        "local"},
       {kServerKey, kValue, "ADDRESS",
-       "HOST:PORT or URL [SLUICE_SERVER]. Default: 127.0.0.1:8085; Google for a full queue name",
+       "HOST:PORT or URL [SLUICE_SERVER]. Default: 127.0.0.1:8085, or Google for a full queue name",
        StoreIn(sink::ParseAddress, &RunnerOptions::tasks_at, &sink::ServiceLocation::endpoint)},
   };
   sink::AppendRows(sink::ServiceLocationRows(), &RunnerOptions::tasks_at, &table);
@@ -183,7 +187,9 @@ std::vector<Option> PubSubOptions() {
   using L = sink::ServiceLocation;
   return {
       {"pubsub.endpoint", kValue, "ADDRESS",
-       "Service of the subscription and topic. Default: the queue's",
+       "Service of the subscription and the dead-letter topic. If you set this or one of the next "
+       "three options, none of the queue's connection options apply to Pub/Sub. Default: the "
+       "queue's",
        StoreIn(sink::ParseAddress, &R::messages_at, &L::endpoint)},
       {"pubsub.tls", kSwitch, "", "Use TLS to --pubsub.endpoint",
        StoreIn(ParseBool, &R::messages_at, &L::is_tls)},
@@ -193,7 +199,8 @@ std::vector<Option> PubSubOptions() {
        "Service account key for --pubsub.endpoint",
        StoreIn(sink::ParseKeyFilePath, &R::messages_at, &L::key_file)},
       {"pubsub.ack-deadline", kValue, "TIME",
-       "Lease of a message: the redelivery delay after a crash",
+       "Lease of a message, from 10s to 10min. After a crash, messages are redelivered within this "
+       "time",
        StoreIn(ParseAckDeadline, &R::ack_deadline), "60s"},
       {"pubsub.max-outstanding-messages", kValue, "N", "Maximum number of unacknowledged messages",
        StoreIn(ParsePositive, &R::messages_max), "10000"},
@@ -205,18 +212,22 @@ std::vector<Option> PubSubOptions() {
 std::vector<Option> CheckpointAndFailureOptions() {
   using R = RunnerOptions;
   return {
-      {"checkpoint-dir", kValue, "DIR", "Directory of checkpoints; required for exactly-once",
+      {"checkpoint-dir", kValue, "DIR",
+       "Directory of checkpoints. Exactly-once requires it, and so does a Kafka topic unless you "
+       "set --kafka.start-at or --kafka.stop-at-end",
        StoreIn(AnyText, &R::checkpoint_dir)},
-      {"checkpoint-interval", kValue, "TIME", "Time between checkpoints",
+      {"checkpoint-interval", kValue, "TIME",
+       "Time between checkpoints. On a one-at-a-time subscription, they come sooner, because each "
+       "key's next message waits for one",
        StoreIn(DurationFrom(absl::Milliseconds(10)), &R::checkpoint_interval), "10s"},
       {"on-failure", kValue, "POLICY",
        "For a record that cannot become a task: fail, or with at-least-once also drop, "
-       "dead-letter-file or dead-letter-topic",
+       "dead-letter-file or dead-letter-topic. Default: fail",
        StoreIn(OneOf({"fail", "drop", "dead-letter-file", "dead-letter-topic"}),
                &R::failure_policy)},
       {"dead-letter-file", kValue, "FILE", "File for records that cannot become tasks",
        StoreIn(AnyText, &R::dead_letter_file)},
-      {"dead-letter-topic", kValue, "NAME", "Topic for these records",
+      {"dead-letter-topic", kValue, "NAME", "An existing topic for these records",
        StoreIn(TopicName::Parse, &R::dead_letter_topic)},
   };
 }
@@ -229,11 +240,15 @@ std::vector<Option> KafkaSourceOptions() {
        StoreIn(kafka::ParseBrokers, &R::kafka, &K::brokers)},
       {"kafka.properties-file", kValue, "FILE", "TLS and SASL, as properties of librdkafka",
        StoreIn(AnyText, &R::kafka, &K::properties_file)},
-      {"kafka.start-at", kValue, "PLACE", "Where to start without a checkpoint: earliest or latest",
-       StoreIn(IsSecondOf("earliest", "latest"), &R::kafka, &K::starts_at_latest), "earliest"},
-      {"kafka.stop-at-end", kSwitch, "", "Stop at the end offsets that the topic has at startup",
+      {"kafka.start-at", kValue, "PLACE",
+       "Where to start if there is no checkpoint: earliest or latest. Default: earliest, but only "
+       "with --checkpoint-dir or --kafka.stop-at-end",
+       StoreIn(IsSecondOf("earliest", "latest"), &R::kafka, &K::starts_at_latest)},
+      {"kafka.stop-at-end", kSwitch, "",
+       "Read only the records that exist at startup, and then exit",
        StoreIn(ParseBool, &R::kafka, &K::stops_at_end)},
-      {"kafka.skip-deleted", kSwitch, "", "Start even if unread records were deleted",
+      {"kafka.skip-deleted", kSwitch, "",
+       "Start even if Kafka has deleted unread records. It requires --checkpoint-dir",
        StoreIn(ParseBool, &R::kafka, &K::skips_deleted)},
       {"kafka.discovery-interval", kValue, "TIME", "Time between checks for new partitions",
        StoreIn(DurationFrom(absl::Milliseconds(100)), &R::kafka, &K::discovery_interval), "30s"},
@@ -262,13 +277,17 @@ std::vector<Option> PostgresSourceOptions() {
        StoreIn(ParsePostgresUrl, &R::postgres, &P::url)},
       {"postgres.password-file", kValue, "FILE", "A file with the user's password",
        StoreIn(AnyText, &R::postgres, &P::password_file)},
-      {"postgres.delete-rows", kSwitch, "", "Confirm that each row is deleted once its task exists",
+      {"postgres.delete-rows", kSwitch, "",
+       "Required, to confirm that the sink may delete each row once its task exists",
        StoreIn(ParseBool, &R::postgres, &P::deletes_rows)},
-      {"postgres.batch-rows", kValue, "N", "Rows in one transaction",
+      {"postgres.batch-rows", kValue, "N",
+       "Rows in one transaction, up to 100,000. A batch also ends at 16 MiB",
        StoreIn(ParseBatchRows, &R::postgres, &P::batch_rows), "1000"},
       {"postgres.poll-interval", kValue, "TIME", "Time between reads of an empty table",
        StoreIn(DurationFrom(absl::Milliseconds(1)), &R::postgres, &P::poll_interval), "100ms"},
-      {"postgres.key-grows", kSwitch, "", "For an ordered queue: later rows have greater keys",
+      {"postgres.key-grows", kSwitch, "",
+       "Later rows always have greater primary keys, as with UUIDs of version 7. An ordered queue "
+       "then gets the rows in the order of that key",
        StoreIn(ParseBool, &R::postgres, &P::key_grows)},
   };
 }
@@ -277,11 +296,15 @@ std::vector<Option> TargetOptions() {
   using M = MappingOptions;
   return {
       {"target.type", kValue, "TYPE", "http or app-engine",
-       ToMapping(IsSecondOf("http", "app-engine"), &M::is_app_engine)},
+       ToMapping(IsSecondOf("http", "app-engine"), &M::is_app_engine), "http"},
       {"http.url", kValue, "TEMPLATE", "URL of the task's request", ToMapping(AnyText, &M::url)},
       {"http.method", kValue, "METHOD", "POST, GET, HEAD, PUT, DELETE, PATCH or OPTIONS",
-       ToMapping(Method(), &M::method)},
-      {"http.headers", kValue, "K:V,...", "All headers; the values are TEMPLATEs", SetHeaders},
+       ToMapping(Method(), &M::method), "POST"},
+      {"http.headers", kValue, "K:V,...",
+       "All headers, as in `X-A: 1, X-B: '2, 3'`. The values are templates. Quote a value that "
+       "contains commas, and double a quote inside it. You cannot combine this with "
+       "--http.headers.NAME",
+       SetHeaders},
       {"http.oidc.service-account-email", kValue, "EMAIL", "Send an OIDC token of this account",
        ToMapping(AnyText, &M::oidc_email)},
       {"http.oidc.audience", kValue, "TEXT", "Audience of the OIDC token",
@@ -293,8 +316,8 @@ std::vector<Option> TargetOptions() {
       {"app-engine.relative-uri", kValue, "TEMPLATE", "Path and query of the request",
        ToMapping(AnyText, &M::url)},
       {"app-engine.method", kValue, "METHOD", "HTTP method of the request",
-       ToMapping(Method(), &M::method)},
-      {"app-engine.headers", kValue, "K:V,...", "All headers; the values are TEMPLATEs",
+       ToMapping(Method(), &M::method), "POST"},
+      {"app-engine.headers", kValue, "K:V,...", "All headers, written like --http.headers",
        SetHeaders},
       {"app-engine.service", kValue, "NAME", "Service to route to",
        ToMapping(ParseRoutingPart, &M::service)},
@@ -303,14 +326,22 @@ std::vector<Option> TargetOptions() {
       {"app-engine.instance", kValue, "NAME", "Instance to route to",
        ToMapping(ParseRoutingPart, &M::instance)},
       {"schedule-time", kValue, "TEMPLATE",
-       "When the task is due, in RFC 3339 or seconds since 1970",
+       "When the task is due, in RFC 3339 or in seconds since 1970, which may have a fraction. "
+       "Default: now",
        ToMapping(AnyText, &M::schedule_time)},
-      {"dispatch-deadline", kValue, "DURATION", "How long an attempt of a task may take",
+      {"dispatch-deadline", kValue, "DURATION",
+       "How long an attempt of a task may take: 15s to 30min, or up to 24h for App Engine. "
+       "Default: the server's",
        ToMapping(DurationFrom(absl::Seconds(15)), &M::dispatch_deadline)},
-      {"task-id", kValue, "TEMPLATE", "Deduplication key; its digest becomes the task's name",
+      {"task-id", kValue, "TEMPLATE",
+       "Deduplication key. The task is named after its hash, so records with the same key become "
+       "one task. It needs a field, unless the request has none either",
        ToMapping(AnyText, &M::task_id)},
-      {"body.format", kValue, "FORMAT", "record, template, form-urlencoded or raw",
-       ToMapping(OneOf({"record", "template", "form-urlencoded", "raw"}), &M::body_format)},
+      {"body.format", kValue, "FORMAT",
+       "What the body is: the record as JSON (record) or as a form (form-urlencoded), "
+       "--body.template (template), or the value of --body.field (raw)",
+       ToMapping(OneOf({"record", "template", "form-urlencoded", "raw"}), &M::body_format),
+       "record"},
       {"body.template", kValue, "TEMPLATE", "The body, with body.format template",
        ToMapping(AnyText, &M::body_template)},
       {"body.field", kValue, "FIELD", "The field that is the body, with body.format raw",
@@ -331,8 +362,9 @@ std::vector<Option> LibraryOptions() {
   std::ranges::find(table, sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts),
                     &Option::key)
       ->help =
-      "Attempts for each create; unless set, unlimited for a table without --until-empty, and for "
-      "a pipe with at-least-once after its first task";
+      "Attempts for each create. Unless you set this, there is no limit for a table without "
+      "--until-empty. After the first task, there is also none for files without checkpoints, and "
+      "for a pipe with at-least-once";
   return table;
 }
 

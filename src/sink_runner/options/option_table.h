@@ -3,7 +3,7 @@
 
 // The option table of `sluice sink`. A key is written the same as a flag (`--http.url X`) and in a
 // file (`http.url: X`, or nested). The keys of the mapping and of the sink are those of the SQL
-// connector. A test compares docs/clients/sink.md with the table.
+// connector. docs/reference/sink-options.md is generated from the table.
 //
 // Threading: built on first use and never changed. Failure: INVALID_ARGUMENT.
 
