@@ -12,7 +12,7 @@ from options import ROOT
 from pubsub import SOON
 from server import Target, wait_until
 
-PARK, MOVE_BACK = re.findall(r"```sh\n(sh -e .*?)```", (ROOT / "docs/operations/troubleshooting.md").read_text(), re.S)
+PARK, MOVE_BACK = re.findall(r"```sh\n(sh -e .*?)```", (ROOT / "docs/operations/failing-tasks.md").read_text(), re.S)
 INVOICES, ORDERS = 150, 5
 
 

@@ -11,7 +11,7 @@ from pubsub import SOON, metric
 from server import Target, wait_until
 
 PROJECT = "/v1/projects/local"
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/README.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/audit.md"
 
 
 class Removals(CommandTest):
