@@ -10,7 +10,6 @@ if(TARGET sluice_admin AND TARGET sluice_sink_runner)
     SOURCES reference/main.cc reference/markdown.cc reference/access_pages.cc reference/server_pages.cc reference/sink_page.cc
     DEPS sluice_admin sluice_sink_runner)
   sluice_cold_code(reference_pages)
-  target_include_directories(reference_pages PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
   add_test(NAME reference_pages COMMAND reference_pages --check "${PROJECT_SOURCE_DIR}/docs/reference")
   set_tests_properties(reference_pages PROPERTIES LABELS unit TIMEOUT 60)
   add_custom_target(update_reference COMMAND reference_pages --write "${PROJECT_SOURCE_DIR}/docs/reference" VERBATIM)

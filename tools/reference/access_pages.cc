@@ -15,8 +15,8 @@
 #include "access/call_rules.h"
 #include "access/roles.h"
 #include "admin/routes.h"
-#include "reference/markdown.h"
-#include "reference/pages.h"
+#include "markdown.h"
+#include "pages.h"
 
 namespace sluice::reference {
 namespace {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "reference/pages.h"
+#include "pages.h"
 
 int main(int argc, char** argv) {
   namespace reference = sluice::reference;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "reference/markdown.h"
+#include "markdown.h"
 
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>

@@ -13,8 +13,8 @@
 #include "config/header_options.h"
 #include "config/option_table.h"
 #include "config/queue_settings.h"
-#include "reference/markdown.h"
-#include "reference/pages.h"
+#include "markdown.h"
+#include "pages.h"
 #include "telemetry/metric_table.h"
 
 namespace sluice::reference {

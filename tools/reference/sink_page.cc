@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "reference/markdown.h"
-#include "reference/pages.h"
+#include "markdown.h"
+#include "pages.h"
 #include "sink_runner/options/option_table.h"
 #include "sink_runner/run/run_metrics.h"
 
