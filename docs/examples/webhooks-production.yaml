@@ -1,4 +1,4 @@
-# A server that sends signed webhooks to customers. docs/guides/webhooks-in-production.md explains it.
+# A server that sends signed webhooks to customers. docs/guides/production.md explains it.
 # It runs as it is in a folder on your machine. Change the five settings marked CHANGE before you install it.
 
 listen: 127.0.0.1:8085                 # CHANGE to ":8085" to serve other machines

@@ -2,7 +2,8 @@
 #pragma once
 
 // Serves /healthz, /readyz, /metrics, /reset, /shutdown and /admin/, using the table in routes.cc
-// to find each request's handler. docs/reference/admin-api.md describes the requests and responses.
+// to find each request's handler. docs/reference/admin-calls.md lists the calls, and src/responses
+// defines their requests and responses.
 //
 // Threading: any thread may call the methods, and none of them blocks.
 // Ownership: the dependencies must outlive the HttpApi. The HttpApi must outlive its callbacks,

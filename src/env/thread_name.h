@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Names threads for `top -H`, debuggers and profilers (docs/operations/README.md lists the names).
+// Names threads for `top -H`, debuggers and profilers (src/server/README.md lists the names).
 //
 // Threading: names the calling thread.
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A consumer's metrics, in Prometheus' text format (docs/clients/consumer.md).
+// A consumer's metrics, in Prometheus' text format (lib/consumer/README.md).
 //
 // Threading: any thread.
 

@@ -2,7 +2,7 @@
 #pragma once
 
 // Computes when a job is due. A schedule is either a cron expression or a phrase in App Engine's
-// English format ("groc"). docs/reference/jobs.md describes both grammars.
+// English format ("groc"). jobs.md and jobs-from-google.md in docs/reference describe them.
 //
 // Plain values and pure functions; any thread.
 

@@ -89,7 +89,7 @@ class Consumer {
   /// the consumer is connected. Returns zero while any subscription is reconnecting or paused.
   [[nodiscard]] Duration StreamAge() const;
   /// Returns the consumer's metrics in Prometheus' text format. They are listed in
-  /// docs/clients/consumer.md.
+  /// lib/consumer/README.md.
   [[nodiscard]] std::string Metrics() const;
 
  private:

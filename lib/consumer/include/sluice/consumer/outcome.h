@@ -2,7 +2,7 @@
 #pragma once
 
 // The outcomes that a handler returns to say what should happen to its message. The consumer passes
-// the outcome on to the service. See docs/clients/consumer.md for details.
+// the outcome on to the service. See lib/consumer/README.md for details.
 //
 // Threading: outcomes are plain values.
 

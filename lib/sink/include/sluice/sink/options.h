@@ -3,7 +3,8 @@
 
 // The options of the writers and the committer. An options object is always valid, because `Build`
 // returns an error for the first invalid setting. Error messages name an option by its key in
-// docs/clients/sink.md, such as `sink.recovery.max-backoff` for `set_recovery_max_backoff`.
+// docs/reference/sink-options.md, such as `sink.recovery.max-backoff` for
+// `set_recovery_max_backoff`.
 //
 // WriterOptions rounds backoffs down to whole milliseconds, and `queue_wake_time` up.
 //
