@@ -147,10 +147,15 @@ class Requests(SinkTest):
     def test_a_field_cannot_remove_a_path_segment_or_the_whole_task_id(self):
         text = '{"empty":"","up":"..","id":"7"}'
         for path in ("/users/${empty}", "/${empty}/plan", "/${empty}${empty}?a=1", "/users/${up}"):
-            self.assertIn("would change the URL's path", self.sink("--from", "-", path=path, text=text, code=1))
+            self.assertRegex(self.sink("--from", "-", path=path, text=text, code=1),
+                             r"would change the URL's path; to allow that, write \$\{(empty|up)\|raw\}")
         self.assertIn("empty key", self.sink("--from", "-", "--task-id", "user-${empty}", text=text, code=1))
         self.sink("--from", "-", "--task-id", "${id}${empty}", path="/a${empty}/${empty|raw}?b=/${empty}", text=text)
         self.assertEqual([task["httpRequest"]["url"] for task in self.tasks("q")], [NOWHERE + "/a/?b=/"])
+
+    def test_a_second_file_needs_its_own_flag(self):
+        self.assertIn("repeat --from", self.sink("--from", "a.csv", "b.csv", code=2))
+        self.assertIn("options begin with --", self.sink("b.csv", "--from", "a.csv", code=2))
 
     def test_dates_are_not_read_as_seconds(self):
         for due, code in (("20270103", 1), ("46390", 1), ("202701030900", 1), ("2020-01-03 09:00:00", 1), ("0", 0),

@@ -108,8 +108,10 @@ StatusOr<std::string> FillUrl(const TemplateText& url_template, const nlohmann::
     const std::size_t begin = path.rfind('/', each.offset - 1) + 1;
     const std::string_view segment = path.substr(begin, path.find('/', begin) - begin);
     if (segment.empty() || segment == "." || segment == "..") {
-      return InvalidArgument("the record's field \"{}\" is {}, which would change the URL's path",
-                             each.field, segment.empty() ? "empty" : "a dot segment");
+      return InvalidArgument(
+          "the record's field \"{0}\" is {1}, which would change the URL's path; to allow that, "
+          "write ${{{0}|raw}}, which also turns off percent-encoding",
+          each.field, segment.empty() ? "empty" : "a dot segment");
     }
   }
   return url;

@@ -90,6 +90,13 @@ class TemplateChecker {
     return name.has_field_syntax || (is_constant && (name.is_column || name.is_whole_value));
   }
 
+  /// Says how to keep `name` as text. Only JSON has an escape for a brace.
+  static std::string AdviceToKeepBraces(const TaskTemplate::NamedTemplate& in,
+                                        const BracedName& name) {
+    if (in.use != Use::kBody || !IsJson(in.text->Sample("1"))) return "";
+    return fmt::format(R"(. If you mean the text, write \u007b{})", name.text.substr(1));
+  }
+
   /// Reports one name for each template: an evident one, or else the first doubtful one.
   void CheckBracedNames(const TaskTemplate::NamedTemplate& in) {
     const bool is_for_graphql = absl::StrContains(media_type_, "graphql") ||
@@ -101,10 +108,11 @@ class TemplateChecker {
         std::ranges::find_if(names, [&](const BracedName& each) { return LosesContent(in, each); });
     if (evident != names.end()) {
       Report(true,
-             fmt::format("{0} has {1} as plain text, so {2}; write ${1}, with one dollar sign",
+             fmt::format("{0} has {1} as plain text, so {2}; write ${1}, with one dollar sign{3}",
                          in.key, evident->text,
                          in.use == Use::kTaskId ? "different records would become one task"
-                                                : "the tasks would lack that field"));
+                                                : "the tasks would lack that field",
+                         AdviceToKeepBraces(in, *evident)));
       return;
     }
     // A user who has written one field correctly probably means the other language.
@@ -112,8 +120,8 @@ class TemplateChecker {
       return !each.is_foreign || in.text->is_fixed() || in.use == Use::kTaskId;
     });
     if (doubtful == names.end()) return;
-    Report(false, fmt::format("{0} has {1} as plain text; if you mean a field, write ${1}", in.key,
-                              doubtful->text));
+    Report(false, fmt::format("{0} has {1} as plain text; if you mean a field, write ${1}{2}",
+                              in.key, doubtful->text, AdviceToKeepBraces(in, *doubtful)));
   }
 
   void CheckJsonBody(const TemplateText& text) {

@@ -113,6 +113,13 @@ TEST(TemplateChecks, BracesInProseAreRefusedOnlyWithMoreEvidence) {
   EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {{customer}}"})")), "WW");
 }
 
+TEST(TemplateChecks, TheEscapeForABraceIsSuggestedOnlyInAJsonString) {
+  const auto suggests_escape = HasSubstr(R"(write \u007bname})");
+  EXPECT_THAT(Check(kTable, Body(R"({"text":"Hello {name}"})")), suggests_escape);
+  EXPECT_THAT(Check(kTable, Body(R"({"id":${id},"text":"Hello {name}"})")), suggests_escape);
+  EXPECT_THAT(Check(kTable, Body(R"({"data":{name}})")), testing::Not(suggests_escape));
+}
+
 TEST(TemplateChecks, OneFieldOfSeveralIsRefusedIfItsMissingDollarSignBreaksTheJson) {
   EXPECT_EQ(Verdicts(Body(R"({"id": ${id}, "data": {payload}})")), "RR");
   EXPECT_EQ(Verdicts(Body(R"({"id": ${id}, "data": })")), "WW");
