@@ -31,13 +31,22 @@ StatusOr<Map> ReadStoredResources(const store::Store& store, store::Family famil
 }
 
 /// Until 0.9.0, every subscription got this expiration by default, which we cannot tell from a
-/// choice. A declared subscription expires only if its declaration says so.
+/// choice. A declared subscription expires only if its declaration says so, and one that collects
+/// another's dead letters is kept (KeepDeadLetterCollectors in core/messages/maintenance.cc).
 void WarnOfDefaultExpiration(const config::MessagingDeclarations& declared,
                              StoredSubscriptions subscriptions, telemetry::Logger& log) {
+  std::map<TopicName, std::set<SubscriptionName>> dead_letter_sources;
+  for (const auto& [name, each] : subscriptions) {
+    if (const auto& policy = each.config.dead_letters)
+      dead_letter_sources[policy->topic].insert(name);
+  }
   for (const config::SubscriptionDeclaration& each : declared.subscriptions)
     subscriptions.erase(each.name);
   for (const auto& [name, subscription] : subscriptions) {
     if (subscription.config.expiration != core::kExpirationDefault) continue;
+    const std::set<SubscriptionName>& sources = dead_letter_sources[subscription.topic];
+    const bool has_other_source = sources.size() > sources.count(name);
+    if (has_other_source && !subscription.is_topic_deleted && !subscription.is_detached) continue;
     log.Warn("subscription_will_expire",
              {{"subscription", name.ToString()},
               {"reason", "after 31 days without use, it is deleted with its backlog"},

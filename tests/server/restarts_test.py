@@ -206,6 +206,14 @@ class Checks(CommandTest):
         self.assertEqual(self.warned(event, {}, "--topics", "orders:declared"), ["old"])
         self.assertEqual(self.warned(event, {}, "--strict"), [])
 
+    def test_it_does_not_say_that_a_collector_of_dead_letters_expires(self):
+        self.serve("--topics", "orders,failed")
+        self.sluice("subscriptions", "create", "collector", "--topic", "failed", "--expiration-period", "31d")
+        self.sluice("subscriptions", "create", "billing", "--topic", "orders", "--expiration-period", "31d",
+                    "--dead-letter-topic", "failed")
+        self.server.stop()
+        self.assertEqual(self.warned("subscription_will_expire", {}), ["billing"])
+
     def test_it_names_the_dead_letter_topics_that_keep_nothing(self):
         self.serve("--topics", "orders,bare,read:reader,retaining,renewed:orphan")
         self.sluice("topics", "update", "retaining", "--message-retention-duration", "10m")
