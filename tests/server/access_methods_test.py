@@ -28,6 +28,7 @@ BODY = {}
 QUEUE = "projects/local/locations/local/queues/q"
 WALKED = "projects/local/locations/local/queues/walked"
 TOPIC = "projects/local/topics/top"
+QUEUE_FAULTS = ("disable-queue", "idle-queue")  # they share the row `faults:*`
 REST_PACKAGES = ("google.cloud.scheduler", "google.cloud.tasks", "google.pubsub")
 
 
@@ -56,7 +57,8 @@ def read_page():
                 methods.setdefault(service, {})[cells[0].strip("`")] = roles_in(cells)
         elif re.match(r"`[A-Z ]+ /", cells[0]):
             *verbs, path = cells[0].strip("`").split(" ")
-            routes.update({(verb, path): roles_in(cells) for verb in verbs})
+            paths = [path.replace("*", fault) for fault in QUEUE_FAULTS] if path.endswith("/faults:*") else [path]
+            routes.update(dict.fromkeys(itertools.product(verbs, paths), roles_in(cells)))
     return methods, routes
 
 
