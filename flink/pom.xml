@@ -7,7 +7,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>sluice</groupId>
   <artifactId>sluice-flink</artifactId>
-  <version>0.11.0</version>
+  <version>0.12.0</version>
 
   <properties>
     <!-- In the names of jars and folders: the versions of Flink that the jar is for. -->
