@@ -242,5 +242,28 @@ class FmtJoin(unittest.TestCase):
         self.assertEqual(len(findings({"src/log/a.cc": "using google::protobuf::internal::X;\n"}, "private-api")), 1)
 
 
+class OldVersion(unittest.TestCase):
+    def found_in(self, name: str, text: str) -> list[str]:
+        files = {"CMakeLists.txt": "project(sluice VERSION 0.10.0 LANGUAGES CXX)\n",
+                 "CHANGELOG.md": "## 0.11.0, May\n## 0.10.0, April\n## 0.9.0, March\n", name: text}
+        return findings(files, "old-version")
+
+    def test_a_page_for_users_names_no_old_version(self) -> None:
+        for name in "README.md", "SECURITY.md", "docs/guides/a.md", "lib/README.md", "packaging/npm/README.md":
+            for text in "Since 0.9.0.", "v0.9.0", "sluice-0.9.0.jar":
+                self.assertEqual(self.found_in(name, f"# A\n{text}\n"), [
+                    f"{name}:2: names the old version 0.9.0; update it, or move the fact to the upgrade steps [old-version]"])
+
+    def test_other_numbers_are_allowed(self) -> None:
+        self.assertEqual(self.found_in("docs/a.md", "0.10.0, 0.11.0, 0.8.5, 10.9.0, 10.0.9.0 and 0.9.0.1\n"), [])
+
+    def test_upgrade_steps_formats_and_pages_for_developers_may_name_one(self) -> None:
+        for name in "docs/operations/upgrade-steps.md", "docs/format/log.md", "docs/adr/0001-a.md", "CONTRIBUTING.md":
+            self.assertEqual(self.found_in(name, "0.9.0\n"), [])
+
+    def test_a_line_can_be_excused(self) -> None:
+        self.assertEqual(self.found_in("docs/a.md", "httptools 0.9.0 <!-- tidy: allow(old-version) not ours -->\n"), [])
+
+
 if __name__ == "__main__":
     unittest.main()
