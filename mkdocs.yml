@@ -32,69 +32,92 @@ nav:
   - Start:
       - Overview: README.md
       - concepts.md
-  - Guides:
-      - guides/delayed-tasks.md
+      - guides/connect.md
+      - guides/testing.md
+  - Tasks and jobs:
       - guides/webhooks.md
-      - guides/call-an-api.md
-      - guides/customer-webhooks.md
-      - guides/webhooks-in-production.md
+      - guides/delayed-tasks.md
       - guides/sending-again.md
+      - reference/jobs.md
+      - guides/customer-webhooks.md
+      - reference/keys.md
+      - reference/signatures.md
+      - clients/sink.md
+      - guides/sink.md
+      - guides/call-an-api.md
+  - Messages:
       - guides/reliable-messaging.md
       - guides/pushes.md
       - guides/worker.md
-      - guides/sink.md
-      - guides/outbox.md
-      - guides/connect.md
-      - guides/testing.md
-      - guides/migrate.md
-      - guides/move-tasks.md
+      - clients/consumer.md
+  - Running a server:
       - guides/production.md
-      - guides/erase-a-person.md
-  - Operations:
+      - repository/SECURITY.md
+      - operations/packages.md
       - operations/README.md
+      - operations/console.md
+      - operations/backups.md
+      - guides/erase-a-person.md
       - operations/troubleshooting.md
       - operations/upgrading.md
       - repository/CHANGELOG.md
-      - repository/SECURITY.md
-      - operations/packages.md
-      - operations/backups.md
-      - operations/console.md
-      - operations/deliveries.md
-      - operations/sink-recovery.md
-      - operations/proxy.md
-      - operations/terraform.md
-      - operations/cluster.md
-      - operations/shards.md
-      - operations/kubernetes.md
-      - operations/capacity.md
-      - operations/performance.md
+      - operations/upgrade-steps.md
   - Reference:
       - reference/configuration.md
+      - reference/server-options.md
+      - reference/sink-options.md
       - reference/limits.md
       - reference/cli.md
-      - reference/keys.md
-      - reference/signatures.md
-      - reference/results.md
       - reference/history.md
-      - reference/erasure.md
-      - reference/jobs.md
+      - reference/results.md
+      - operations/deliveries.md
       - reference/access.md
-      - reference/admin-api.md
-      - reference/rest.md
+      - reference/permissions.md
       - reference/metrics.md
+      - reference/server-metrics.md
       - reference/log-events.md
-      - reference/errors.md
+      - operations/audit.md
+      - reference/admin-api.md
+      - reference/admin-calls.md
+      - reference/rest.md
       - reference/differences-tasks.md
       - reference/fields-tasks.md
+      - reference/errors.md
       - reference/pubsub.md
       - reference/fields-pubsub.md
+      - examples/pubsub/README.md
+  - Migration and special tests:
+      - guides/migrate.md
+      - reference/jobs-from-google.md
+      - operations/terraform.md
+      - guides/virtual-time.md
+      - operations/emulator-images.md
+  - Repairs:
+      - guides/bad-deploy.md
+      - guides/move-tasks.md
+      - operations/failing-tasks.md
+      - operations/damage.md
+      - operations/sink-recovery.md
+  - Special sources and workers:
+      - guides/filter-and-replay.md
+      - guides/outbox.md
+      - clients/outbox.md
+      - clients/sink-streams.md
+      - clients/flink.md
+      - clients/workqueue.md
+      - clients/workqueue-grpc.md
+      - clients/processes.md
+      - guides/cpp.md
+      - C++ libraries: repository/lib/README.md
+  - Larger installations:
+      - operations/kubernetes.md
+      - operations/proxy.md
+      - operations/buckets.md
+      - operations/disposable-disk.md
+      - operations/cluster.md
+      - operations/cluster-changes.md
       - reference/postgresql.md
       - reference/kafka.md
-      - examples/pubsub/README.md
-      - Clients:
-          - clients/sink.md
-          - clients/outbox.md
-          - clients/flink.md
-          - clients/consumer.md
-          - clients/workqueue.md
-          - C++ libraries: repository/lib/README.md
+      - operations/capacity.md
+      - operations/performance.md
+      - operations/shards.md
