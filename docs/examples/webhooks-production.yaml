@@ -32,6 +32,8 @@ access:
       resources: [projects/webhooks]
     - role: operator
       members: [group:ops]
+    - role: admin
+      members: [group:admins]
     - role: monitor
       members: [serviceAccount:prometheus]
 

@@ -129,9 +129,11 @@ std::string ServerOptionsPage() {
   std::vector<Row> rows;
   for (const config::Option& option : config::Options()) {
     const std::string defaults = absl::StrReplaceAll(Code(option.default_value), {{",", "`, `"}});
+    // The file has lists of declarations under these two keys, as their help says.
+    const bool is_in_file = option.is_in_file || option.key == "topics" || option.key == "queues";
     rows.push_back({std::string(option.key),
                     {Code(option.key), defaults, Values(option.value_form),
-                     Sentence(option.help) + (option.is_in_file ? "" : " Not in the file.")}});
+                     Sentence(option.help) + (is_in_file ? "" : " Not in the file.")}});
   }
   std::string page = R"(# Options of the server
 
