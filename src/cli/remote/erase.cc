@@ -246,7 +246,9 @@ template <typename Response, typename Request>
 CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
                                    const char* noun) const {
   if (ids.empty()) {
-    PrintError("standard input has no IDs, so nothing was erased");
+    PrintError(
+        "standard input has no IDs, so nothing was erased and no sweep has started; to remove "
+        "finished work from the disk too, erase an ID that does not exist");
     return ExitCode::kOk;
   }
   std::vector<std::string> parts;
