@@ -390,6 +390,15 @@ TEST_F(EagerWriterFailureTest, AHandlerThatIsNullIsRefused) {
   EXPECT_TRUE(FailsWith(OpenEagerWriter(std::move(parts)).status(), "failed_task_handler"));
 }
 
+TEST_F(EagerWriterFailureTest, WriteWithoutAMapperIsRefused) {
+  auto parts = Parts();
+  parts.mapper = nullptr;
+  const auto opened = *OpenEagerWriter(std::move(parts));
+  const std::string record = "a";
+  EXPECT_EQ(opened->Write({.value = &record, .context = {}}).code(), Code::kFailedPrecondition);
+  EXPECT_EQ(sent(), 0U);
+}
+
 TEST_F(EagerWriterFailureTest, SerializerThatDoesNotOpenLeavesTheHandlerAlone) {
   mapper.open = Internal("odd");
   EXPECT_TRUE(FailsWith(OpenEagerWriter(Parts()).status(), "schema could not be opened"));
