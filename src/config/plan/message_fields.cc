@@ -22,7 +22,7 @@ std::string ExactBytesOf(const google::protobuf::Message& message) {
     google::protobuf::io::StringOutputStream stream(&bytes);
     google::protobuf::io::CodedOutputStream out(&stream);
     out.SetSerializationDeterministic(true);
-    message.SerializeToCodedStream(&out);
+    (void)message.SerializeToCodedStream(&out);  // a string has room for any message
   }
   return bytes;
 }
