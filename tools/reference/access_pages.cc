@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "access/call_rules.h"
@@ -131,7 +132,9 @@ nothing if the queue is not ordered.
 std::string AdminCallsPage() {
   std::vector<Row> rows;
   for (const admin::Route& route : admin::Routes()) {
-    if (!route.has(admin::Route::kAlwaysDenied)) rows.push_back(RowOfRoute(route));
+    const bool is_call = !route.has(admin::Route::kAlwaysDenied) &&
+                         !std::holds_alternative<std::monostate>(route.handler);
+    if (is_call) rows.push_back(RowOfRoute(route));
   }
   return R"(# Calls of the admin API
 
