@@ -287,11 +287,9 @@ class Checks(CommandTest):
         self.serve(*flags)
         self.assertRegex(self.read("data.out"), f"WARN resource_undeclared name=projects/local/subscriptions/billing .*{why}")
 
-    def test_it_mentions_the_default_interval_of_backups_to_a_bucket(self):
+    def test_the_manuals_example_of_backups_to_a_bucket_gets_no_warning(self):
         bucket = "backup: {to: 'gs://backups/sluice'}"  # a check opens no connection
-        self.assertIn("WARN backup_interval_default interval=1m", self.check(bucket))
-        self.assertNotIn("backup_interval_default", self.check(bucket, "--backup-interval", "1m"))
-        self.assertNotIn("backup_interval_default", self.check("backup: {to: backups}"))
+        self.assertNotIn("WARN", self.check(bucket))
 
     def test_a_second_list_may_not_replace_the_first(self):
         self.assertIn("dispatch.deny: would replace the list in line 1",

@@ -55,18 +55,6 @@ void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
   }
 }
 
-void WarnOfFrequentBackups(const config::ServerOptions& options, telemetry::Logger& log) {
-  if (options.backup.interval || options.cluster.is_on() || !BucketUrl::IsMeant(options.backup.to))
-    return;
-  log.Warn(
-      "backup_interval_default",
-      {{"interval", DurationText(kSingleServerBucketInterval)},
-       {"reason", "backup.interval is not set, so the server backs up to its bucket this often"},
-       {"advice",
-        "if the bucket has versioning, let it remove old versions; setting backup.interval ends "
-        "this warning"}});
-}
-
 BackupSchedule::BackupSchedule(const Context& context, std::function<void()> on_written)
     : context_(context),
       on_written_(std::move(on_written)),

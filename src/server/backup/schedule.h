@@ -33,10 +33,6 @@ void WarnNotRestorable(telemetry::Logger& log, std::string_view reason);
 void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
                         telemetry::Logger& log);
 
-/// Says so if the server backs up every minute by default, because a bucket charges for requests
-/// and may keep old versions.
-void WarnOfFrequentBackups(const config::ServerOptions& options, telemetry::Logger& log);
-
 class BackupSchedule {
  public:
   BackupSchedule(const Context& context, std::function<void()> on_written);
