@@ -247,8 +247,9 @@ CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
                                    const char* noun) const {
   if (ids.empty()) {
     PrintError(
-        "standard input has no IDs, so nothing was erased and no sweep has started; to remove "
-        "finished work from the disk too, erase an ID that does not exist");
+        "standard input has no IDs, so nothing was erased, and this command starts no sweep. If "
+        "you have erased nothing else, erase an ID that does not exist, which removes finished "
+        "work from the disk");
     return ExitCode::kOk;
   }
   std::vector<std::string> parts;
