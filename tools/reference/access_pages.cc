@@ -132,9 +132,10 @@ nothing if the queue is not ordered.
 std::string AdminCallsPage() {
   std::vector<Row> rows;
   for (const admin::Route& route : admin::Routes()) {
-    const bool is_call = !route.has(admin::Route::kAlwaysDenied) &&
-                         !std::holds_alternative<std::monostate>(route.handler);
-    if (is_call) rows.push_back(RowOfRoute(route));
+    const bool is_unknown_verb =
+        route.rule.path.ends_with(":*") && std::holds_alternative<std::monostate>(route.handler);
+    if (!is_unknown_verb && !route.has(admin::Route::kAlwaysDenied))
+      rows.push_back(RowOfRoute(route));
   }
   return R"(# Calls of the admin API
 
