@@ -41,5 +41,5 @@ make_bare_root() {
     if [ -e $file ]; then cp --recursive --dereference --parents $file "$2"; fi
   done
   inside "$2" update-ca-certificates
-  git clone --quiet --bare --no-hardlinks "$3" "$2/origin.git"
+  git clone --quiet --bare --no-hardlinks --dissociate "$3" "$2/origin.git"
 }
