@@ -39,7 +39,8 @@ endif()
 
 find_program(SLUICE_MOLD mold)
 if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
-  add_link_options(-fuse-ld=mold)
+  # GCC 16 adds libatomic through a linker script that the mold of Debian 13 cannot read. Our code does not need it.
+  add_link_options(-fuse-ld=mold $<$<LINK_LANG_AND_ID:CXX,GNU>:-fno-link-libatomic>)
 endif()
 
 # Warnings are errors in the builds that are tested. Another compiler, other optimisation, or the
