@@ -24,6 +24,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from calls import run_program
+from certificates import set_expiry
 from deliveries_test import DeliveryTest
 from odd_receiver_table import CASES
 from pubsub import SOON
@@ -44,11 +45,11 @@ SERVER_FLAGS = {
 def make_certificates(folder):
     """Writes NAME.pem and NAME.key for each chain that a case can name."""
 
-    def issue(name, subject, issuer, extensions, days=2, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256"), then=()):
+    def issue(name, subject, issuer, extensions, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256"), then=()):
         (folder / "extensions").write_text(extensions + "\n")
         signer = ["-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key"] if issuer else ["-key", f"{name}.key"]
         for command in (["req", "-new", "-newkey", *key, "-nodes", "-keyout", f"{name}.key", "-subj", f"/CN={subject}", "-out", "request"],
-                        ["x509", "-req", "-in", "request", *signer, "-days", str(days), "-extfile", "extensions", "-out", f"{name}.crt"]):
+                        ["x509", "-req", "-in", "request", *signer, "-days", "2", "-extfile", "extensions", "-out", f"{name}.crt"]):
             run_program("openssl", *command, cwd=folder)
         (folder / f"{name}.pem").write_text("".join((folder / f"{each}.crt").read_text() for each in (name, *then)))
 
@@ -67,7 +68,8 @@ def make_certificates(folder):
     issue("beside_name", "127.0.0.1", "root", "subjectAltName=DNS:localhost")
     issue("wildcard", "Receiver", "root", "subjectAltName=DNS:*.b.localhost,DNS:*.c_d.localhost,DNS:*.localhost,DNS:dot.localhost.")
     issue("other_name", "localhost", "root", "subjectAltName=DNS:other.example")
-    issue("expired", "Receiver", "root", here, days=-1)
+    issue("expired", "Receiver", "root", here)
+    set_expiry(folder / "expired.pem", folder / "root.key", time.time() - 3600, valid_from=time.time() - 7200)
     issue("self_signed", "Receiver", None, here)
     issue("incomplete", "Receiver", "middle", here)
 

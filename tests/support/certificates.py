@@ -30,15 +30,19 @@ class Authority:
         return certificate, key
 
     def set_expiry(self, certificate, unix_time, valid_from=None):
-        """Issues a certificate again with another period of validity, which the openssl command counts only in days."""
-        from cryptography import x509
-        from cryptography.hazmat.primitives import hashes, serialization
-        old = x509.load_pem_x509_certificate(certificate.read_bytes())
-        begin = old.not_valid_before_utc if valid_from is None else datetime.datetime.fromtimestamp(valid_from, datetime.timezone.utc)
-        new = (x509.CertificateBuilder().issuer_name(old.issuer).subject_name(old.subject).public_key(old.public_key())
-               .serial_number(old.serial_number).not_valid_before(begin)
-               .not_valid_after(datetime.datetime.fromtimestamp(unix_time, datetime.timezone.utc)))
-        for extension in old.extensions:
-            new = new.add_extension(extension.value, extension.critical)
-        key = serialization.load_pem_private_key(self._key.read_bytes(), None)
-        certificate.write_bytes(new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+        set_expiry(certificate, self._key, unix_time, valid_from)
+
+
+def set_expiry(certificate, issuer_key, unix_time, valid_from=None):
+    """Issues a certificate again with another period of validity, which the openssl command counts only in days."""
+    from cryptography import x509
+    from cryptography.hazmat.primitives import hashes, serialization
+    old = x509.load_pem_x509_certificate(certificate.read_bytes())
+    begin = old.not_valid_before_utc if valid_from is None else datetime.datetime.fromtimestamp(valid_from, datetime.timezone.utc)
+    new = (x509.CertificateBuilder().issuer_name(old.issuer).subject_name(old.subject).public_key(old.public_key())
+           .serial_number(old.serial_number).not_valid_before(begin)
+           .not_valid_after(datetime.datetime.fromtimestamp(unix_time, datetime.timezone.utc)))
+    for extension in old.extensions:
+        new = new.add_extension(extension.value, extension.critical)
+    key = serialization.load_pem_private_key(issuer_key.read_bytes(), None)
+    certificate.write_bytes(new.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
