@@ -267,6 +267,18 @@ TEST_F(Explain, PeekLeasesNothingAndContinuesAfterAPage) {
   EXPECT_EQ(harness_.Pull("sub").size(), 2u);
 }
 
+TEST_F(Explain, TheOldestMessageStaysUnknownUntilAPeekHasReadIt) {
+  harness_.MakeSubscription("sub", "top");
+  harness_.PublishData("top", {"a"});
+  harness_.ledger().DropFromMemory();
+  ASSERT_TRUE(
+      IsColdRead(harness_.machine().Peek(TestSubscription("sub"), 0, 1, harness_.now()).status()));
+  EXPECT_TRUE(harness_.Stats("sub").is_oldest_unknown) << "or a second reader would not wait";
+  EXPECT_THAT(Peeked(), ElementsAre(1));
+  harness_.ledger().DropFromMemory();
+  EXPECT_FALSE(harness_.Stats("sub").is_oldest_unknown);
+}
+
 TEST_F(Explain, PeekCountsTheMessagesAheadAcrossGaps) {
   harness_.MakeSubscription("sub", "top");
   harness_.PublishData("top", {"a", "b", "c", "d", "e"});
