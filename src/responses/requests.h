@@ -66,8 +66,8 @@ using RangeEnd = std::optional<std::string>;
 /// The ids of dead letters, from dead-letters:list or tasks:select. For task ids, use tasks.
 /// @schema "minItems": 1, "maxItems": 1000
 using LetterIds = Unchecked<std::vector<std::string>>;
-/// Several ids, each as in the field id.
-/// @schema "minItems": 1, "maxItems": 40000
+/// Several ids, each as in the field id. An empty list only starts a sweep.
+/// @schema "maxItems": 40000
 using ErasedIds = Unchecked<std::vector<std::string>>;
 /// Selects tasks that ended at this time or later. A plain date means midnight UTC.
 /// @schema "format": "date-time"

@@ -19,6 +19,7 @@ namespace sluice::admin::handlers {
 /// The most tasks or messages that one command erases or looks up.
 inline constexpr std::size_t kErasedPerStep = 500;
 
+/// The list may be empty, because finished work has no id to name and still needs a sweep.
 /// Errors: INVALID_ARGUMENT unless exactly one of the two fields is set.
 StatusOr<std::vector<std::string>> ErasedIds(const std::optional<std::string>& id,
                                              const requests::ErasedIds& ids);

@@ -101,6 +101,10 @@ AsyncStatus EraseFamily(Context& api, const Request& http, Steps& steps,
         co_await EraseMembers(steps, std::move(members), family, *progress, result));
   }
 
+  // Every command of this kind schedules the sweep, and without ids none has run yet.
+  if (request.ids.empty())
+    SLUICE_CO_RETURN_IF_ERROR((co_await steps.Run(engine::EraseMessages{})).status());
+
   std::vector<std::string>& not_found = result.not_found.emplace();
   for (const core::MessageId id : request.ids) {
     if (!family.WasFound({request.topic, id})) not_found.push_back(std::to_string(id));

@@ -48,7 +48,8 @@ using ProgressRequest =
     std::conditional_t<std::is_same_v<Request, requests::EraseTask>,
                        requests::GetTaskErasureProgress, requests::GetMessageErasureProgress>;
 
-/// The ids to erase, by the full name of their queue or topic.
+/// The ids to erase, by the full name of their queue or topic. One without ids gets a call too,
+/// which starts the sweep.
 using IdsToErase = std::map<std::string, std::set<std::string>>;
 
 /// Replaces the argument "-" by the lines of standard input. Of a line with a JSON object, it takes
@@ -198,7 +199,14 @@ void EraseCommands::AddFlags(CLI::App* command) {
 CommandResult EraseCommands::EraseTasks() const {
   SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, {"name"}));
   IdsToErase ids;
+  if (!resource_.empty()) ids.try_emplace(names_.Queue(resource_));
   for (const std::string& text : texts) SLUICE_RETURN_IF_ERROR(AddTask(text, &ids));
+  if (ids.empty()) {
+    PrintError(
+        "standard input names no task and no queue, so nothing was erased; add --queue to start "
+        "the sweep that removes finished work from the disk");
+    return ExitCode::kOk;
+  }
   return Erase<responses::TaskErased, requests::EraseTask>(ids, "tasks:erase", "task");
 }
 
@@ -233,7 +241,7 @@ CommandResult EraseCommands::EraseMessages() const {
   // As printed by the admin commands, by `publish` and by `pull`.
   const std::vector<std::string> members{"message_id", "messageId", "message/messageId"};
   SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, members));
-  IdsToErase ids;
+  IdsToErase ids{{topic, {}}};
   for (const std::string& text : texts) {
     if (const std::string error = CheckMessageId(text); !error.empty())
       return InvalidArgument("{}", error);
@@ -245,13 +253,6 @@ CommandResult EraseCommands::EraseMessages() const {
 template <typename Response, typename Request>
 CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
                                    const char* noun) const {
-  if (ids.empty()) {
-    PrintError(
-        "standard input has no IDs, so nothing was erased, and this command starts no sweep. If "
-        "you have erased nothing else, erase an ID that does not exist, which removes finished "
-        "work from the disk");
-    return ExitCode::kOk;
-  }
   std::vector<std::string> parts;
   for (const auto& [resource, each] : ids) {
     parts.push_back(each.size() == 1
@@ -307,7 +308,7 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
                       .json_body = BodyOf(ProgressRequest<Request>{resource})},
                      ids.size());
   std::size_t count_max = admin::kErasedIdsMax;
-  for (auto next = ids.begin(); next != ids.end();) {
+  for (auto next = ids.begin(); next != ids.end() || !sum;) {
     const std::vector<std::string> batch = NextErasureBatch(next, ids.end(), count_max);
     // The last release accepts only the field for one id.
     const Request request = batch.size() == 1 ? Request{resource, batch.front(), {}}
@@ -333,7 +334,7 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
     }
     sum = std::move(part);
   }
-  return sum.value_or(Response());
+  return *std::move(sum);
 }
 
 }  // namespace
