@@ -174,9 +174,9 @@ std::span<const Route> Routes() {
 
       // Unknown custom verbs, which end in 404.
       {"Responds with 404 to an unknown call about the cluster.",
-       {"POST",   "/admin/v1/cluster:*",            P("sluice.cluster.update")}},
+       {"POST",   "/admin/v1/cluster:*",            P("sluice.cluster.update")}, {}, kCatchAll},
       {"Refuses an unknown call about dead letters.",
-       {"POST",   "/admin/v1/dead-letters:*"}, &HandleDeadLetters, kAlwaysDenied},
+       {"POST",   "/admin/v1/dead-letters:*"}, &HandleDeadLetters, kAlwaysDenied | kCatchAll},
   };
   // clang-format on
   return kRoutes;

@@ -33,6 +33,8 @@ struct Route {
     kAudited = 16,
     /// The request body may have kAdminLargeBodyBytesMax.
     kLargeBody = 32,
+    /// The route only catches calls that do not exist, so the manual does not list it.
+    kCatchAll = 64,
   };
 
   /// What the call does, as docs/reference/admin-calls.md shows it.

@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "access/call_rules.h"
@@ -132,10 +131,7 @@ nothing if the queue is not ordered.
 std::string AdminCallsPage() {
   std::vector<Row> rows;
   for (const admin::Route& route : admin::Routes()) {
-    const bool is_unknown_verb =
-        route.rule.path.ends_with(":*") && std::holds_alternative<std::monostate>(route.handler);
-    if (!is_unknown_verb && !route.has(admin::Route::kAlwaysDenied))
-      rows.push_back(RowOfRoute(route));
+    if (!route.has(admin::Route::kCatchAll)) rows.push_back(RowOfRoute(route));
   }
   return R"(# Calls of the admin API
 
