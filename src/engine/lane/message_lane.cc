@@ -420,6 +420,7 @@ void MessageLane::OnLoaded(const core::LoadMessages& load, const MessagesFound& 
     // Damage, or a file that cannot be opened at the moment. Only subscriptions that need these
     // messages are affected. Only an operator may give the messages up, by a seek.
     unreadable_.emplace_back(now() + kUnreadableRetry, load);
+    machine_.LoadFailed(load);
     if (IsDamage(found.failure)) {
       machine_.MessagesDamaged(load, found.failure, now());
       for (WaitingCommand& work : std::exchange(cold_, {})) Run(std::move(work));
