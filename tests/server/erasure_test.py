@@ -92,6 +92,12 @@ class Commands(ErasureCase):
                 self.assertEqual(http_call(self.server, "POST", f"/admin/v1/{call}:erase", resource | ids)[0], 400, ids)
         self.assertEqual((self.bodies("mail"), self.backlog("jobs")), (["kept"], 1))
 
+    def test_empty_input_does_not_stop_a_script_while_a_node_is_not_upgraded(self) -> None:
+        refusal = json.dumps({"error": {"code": 400, "status": "INVALID_ARGUMENT", "message": "ids: must be a list of 1 to 500 strings"}})
+        old = self.enterContext(Target(lambda _: (400, {}, refusal.encode()))).url.removeprefix("http://")
+        self.assertIn("too old", self.sluice("topics", "messages", "erase", "jobs", "-", "--yes", "--server", old).stderr)
+        self.sluice("topics", "messages", "erase", "jobs", "1", "--yes", "--server", old, code=2)
+
     def test_a_search_without_json_is_refused_because_it_quotes_bodies(self) -> None:
         self.paused_queue("mail")
         self.add_task(MAIL, "Hello jane", "one")

@@ -28,13 +28,14 @@ inline constexpr std::size_t kErasedIdBytesMax = kAdminLargeBodyBytesMax * 3 / 4
 using core::kReplayMark;
 
 /// Returns the field `ids` of a request.
-/// Errors: INVALID_ARGUMENT unless the field is a list of 1 to `count_max` strings.
+/// Errors: INVALID_ARGUMENT unless the field is a list of `count_min` to `count_max` strings.
 inline StatusOr<std::vector<std::string>> BatchIds(const requests::UncheckedValue& field,
-                                                   std::size_t count_max = kBatchIdsMax) {
+                                                   std::size_t count_max = kBatchIdsMax,
+                                                   std::size_t count_min = 1) {
   const nlohmann::json& ids = field.json;
-  if (!ids.is_array() || ids.empty() || ids.size() > count_max ||
+  if (!ids.is_array() || ids.size() < count_min || ids.size() > count_max ||
       !std::ranges::all_of(ids, &nlohmann::json::is_string)) {
-    return InvalidArgument("ids: must be a list of 1 to {} strings", count_max);
+    return InvalidArgument("ids: must be a list of {} to {} strings", count_min, count_max);
   }
   return ids.get<std::vector<std::string>>();
 }

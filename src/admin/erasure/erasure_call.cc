@@ -10,8 +10,7 @@ StatusOr<std::vector<std::string>> ErasedIds(const std::optional<std::string>& i
                                              const requests::ErasedIds& ids) {
   if (id.has_value() == ids.is_set()) return InvalidArgument("set exactly one of id and ids");
   if (id) return std::vector{*id};
-  if (ids.json.is_array() && ids.json.empty()) return std::vector<std::string>();
-  return BatchIds(ids, kErasedIdsMax);
+  return BatchIds(ids, kErasedIdsMax, /*count_min=*/0);
 }
 
 std::optional<std::string> SweepTimeText(const Context& api) {

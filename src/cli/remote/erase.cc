@@ -199,7 +199,10 @@ void EraseCommands::AddFlags(CLI::App* command) {
 CommandResult EraseCommands::EraseTasks() const {
   SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, {"name"}));
   IdsToErase ids;
-  if (!resource_.empty()) ids.try_emplace(names_.Queue(resource_));
+  if (!resource_.empty()) {
+    SLUICE_RETURN_IF_ERROR(QueueName::Parse(names_.Queue(resource_)).status());
+    ids.try_emplace(names_.Queue(resource_));
+  }
   for (const std::string& text : texts) SLUICE_RETURN_IF_ERROR(AddTask(text, &ids));
   if (ids.empty()) {
     PrintError(
@@ -322,6 +325,11 @@ StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
          absl::IsPermissionDenied(response.status()))) {
       count_max = std::max(admin::kBatchIdsMax, batch.size() / 2);
       continue;
+    }
+    // Failing here would stop a script before its other erasures, during a rolling upgrade.
+    if (ids.empty() && absl::IsInvalidArgument(response.status())) {
+      PrintError("warning: the server is too old to start a sweep without IDs; erase an unused ID");
+      return Response();
     }
     SLUICE_ASSIGN_OR_RETURN(Response part, std::move(response));
     std::advance(next, batch.size());
