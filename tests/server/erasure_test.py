@@ -86,7 +86,7 @@ class Commands(ErasureCase):
         self.sluice("tasks", "erase", "--queue", "mail", "one", f"{QUEUES}/other/tasks/one", "--yes", code=2)
         self.assertIn("--yes", self.sluice("tasks", "erase", "-", text="mail/one\ny/es\n", code=2).stderr)
         self.sluice("topics", "messages", "erase", "jobs", message, "-", "--yes", text="x\n", code=2)
-        self.assertIn("add --queue", self.sluice("tasks", "erase", "-", "--yes").stderr)
+        self.assertIn("nothing was erased; add --queue", self.sluice("tasks", "erase", "-", "--yes").stderr)
         for call, resource, known in ("tasks", {"queue": MAIL}, "one"), ("messages", {"topic": f"{PROJECT}/topics/jobs"}, message):
             for ids in {}, {"ids": {}}, {"ids": [known, ""]}, {"ids": [known] * 40_001}, {"id": known, "ids": [known]}:
                 self.assertEqual(http_call(self.server, "POST", f"/admin/v1/{call}:erase", resource | ids)[0], 400, ids)
@@ -219,8 +219,11 @@ class Sweeps(ErasureCase):
             self.call("DELETE", f"/v2/{MAIL}/tasks/{self.add_task(MAIL, SECRET.decode())}")
             self.assertNotEqual(files_with_secret(self.server.data_dir), [])
             self.assertIn("is due at", self.sluice(*command, "-", "--yes").stderr)
-            self.advance(7 * 3600)
-            await_sweeps(self.server, count)
+            self.server.kill()
+            self.server = None
+            self.serve("--virtual-time")  # whose clock begins at the real time again
+            self.advance(count * 7 * 3600)
+            await_sweeps(self.server, 1)
         self.assertEqual((self.bodies("mail"), self.backlog("jobs")), (["kept"], 1))
 
     def test_an_erased_message_is_not_counted_as_lost(self) -> None:
