@@ -101,7 +101,7 @@ AsyncStatus EraseFamily(Context& api, const Request& http, Steps& steps,
         co_await EraseMembers(steps, std::move(members), family, *progress, result));
   }
 
-  // Every command of this kind schedules the sweep, and without ids none has run yet.
+  // EraseMessages is what schedules the sweep, and without ids the rounds above never run it.
   if (request.ids.empty())
     SLUICE_CO_RETURN_IF_ERROR((co_await steps.Run(engine::EraseMessages{})).status());
 
